@@ -1,6 +1,6 @@
 //! Authorises an extension's operations against the hard restrictions in `fence`, then the grant table.
 
-use crate::{fence, record::Version};
+use crate::{fence, host_calls::Purpose, record::Version};
 use althing_capsules::attached;
 use althing_operations::{Authority, Caller, Freshness, text::shell_word};
 use althing_protocol::{
@@ -19,6 +19,7 @@ pub(crate) struct Acting {
     pub(crate) realm: Arc<Realm>,
     pub(crate) version: Arc<Version>,
     pub(crate) key: SecretKey,
+    pub(crate) purpose: Purpose,
     /// Log index of the instance's latest write.
     pub(crate) written: Arc<AtomicU64>,
 }
@@ -87,7 +88,9 @@ impl Acting {
             }
         }
         // Do not forward writes after losing leadership, since the new leader may already run its own instance.
-        if self.version.manifest.placement == crate::Placement::Leader && !self.realm.leads() {
+        let must_lead = matches!(self.purpose, Purpose::Events)
+            && self.version.manifest.placement == crate::Placement::Leader;
+        if must_lead && !self.realm.leads() {
             return Err(Error::unavailable(
                 "this node is no longer the leader; the next leader will continue",
             ));

@@ -1,6 +1,8 @@
 //! The per-node extension service.
 
 use crate::{
+    App,
+    http::{keyvalue::Storage, places::Places},
     operations,
     peer_service::{TOPIC, Trials},
     placement::PlacementFacts,
@@ -12,13 +14,14 @@ use crate::{
 use althing_capsules::Capsules;
 use althing_context::{Feature, NodeContext, ProblemKinds, Problems, RunningNode, Urgency};
 use althing_operations::Operation;
+use althing_outbound::Outbound;
 use althing_plugins::Engine;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, Realm, View};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use std::{
-    collections::HashMap,
+    collections::{BTreeMap, HashMap},
     path::PathBuf,
     sync::{Arc, OnceLock, Weak},
     time::Duration,
@@ -39,6 +42,13 @@ pub struct Extensions {
     pub(crate) engine: OnceCell<Arc<Engine>>,
     pub(crate) compiling: Arc<Semaphore>,
     pub(crate) shared_states: Mutex<HashMap<String, Arc<SharedState>>>,
+    /// Held while a record is read and published, so that an older one never replaces a newer one.
+    pub(crate) refreshing: Mutex<()>,
+    pub(crate) apps: watch::Sender<Arc<BTreeMap<String, App>>>,
+    pub(crate) storage: Arc<Storage>,
+    /// Sends the requests of `wasi:http`. Its quota is separate from the node's, so long streams cannot hold up others.
+    pub(crate) outbound: Arc<Outbound>,
+    pub(crate) places: Places,
     pub(crate) standing: watch::Sender<PlacementFacts>,
     pub(crate) queues: Queues,
     pub(crate) trials: Trials,
@@ -56,6 +66,8 @@ impl Extensions {
         lease_ttl: Duration,
     ) -> Arc<Self> {
         Arc::new(Self {
+            storage: Storage::new(&node),
+            outbound: Outbound::new(node.clone(), capsules),
             node,
             capsules: Arc::clone(capsules),
             running_node: OnceLock::new(),
@@ -64,6 +76,9 @@ impl Extensions {
             engine: OnceCell::new(),
             compiling: Arc::new(Semaphore::new(COMPILING_MAX)),
             shared_states: Mutex::default(),
+            refreshing: Mutex::default(),
+            apps: watch::Sender::default(),
+            places: Places::default(),
             standing: watch::Sender::default(),
             queues: Queues::default(),
             trials: Trials::default(),
@@ -73,6 +88,10 @@ impl Extensions {
 
     pub(crate) fn realm(&self) -> &Arc<Realm> {
         self.capsules.realm()
+    }
+
+    pub(crate) fn shared_state(&self, name: &str) -> Option<Arc<SharedState>> {
+        self.shared_states.lock().get(name).cloned()
     }
 
     /// Runs `find` for the extension `name` on a view with freshness `read`. `find` may block.

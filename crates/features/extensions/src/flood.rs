@@ -18,6 +18,18 @@ struct Limit {
     unit: &'static str,
 }
 
+impl Limit {
+    /// Counts a call before it runs, since an app's requests run at the same time. Returns whether there was room.
+    fn reserve(&self, sent: &mut VecDeque<Instant>, now: Instant) -> bool {
+        sent.retain(|time| now.duration_since(*time) < self.period);
+        let has_room = sent.len() < self.count_max;
+        if has_room {
+            sent.push_back(now);
+        }
+        has_room
+    }
+}
+
 const LIMITS: [Limit; 2] = [
     Limit {
         operation: NOTIFY,
@@ -44,25 +56,29 @@ pub(crate) struct FloodGuard {
 impl FloodGuard {
     /// Runs `call`, unless `operation` has reached its limit. Failures do not count, so that retrying an unreachable
     /// receiver is not a flood.
-    pub(crate) fn run<T>(
+    pub(crate) async fn run<T>(
         &self,
         operation: &str,
         now: Instant,
-        call: impl FnOnce() -> Result<T>,
+        call: impl Future<Output = Result<T>>,
     ) -> Result<T> {
         let mut all = LIMITS.iter().zip(&self.sent);
         let Some((limit, sent)) = all.find(|(limit, _)| limit.operation == operation) else {
-            return call();
+            return call.await;
         };
-        sent.lock().retain(|time| now.duration_since(*time) < limit.period);
-        if sent.lock().len() >= limit.count_max {
+        if !limit.reserve(&mut sent.lock(), now) {
             let words = format!("{} {}", limit.count_max, limit.unit);
             self.exceeded.get_or_init(|| words.clone());
             return Err(Error::exhausted(format!(
                 "{operation}: an extension may send at most {words}; send fewer"
             )));
         }
-        call().inspect(|_| sent.lock().push_back(now))
+        call.await.inspect_err(|_| {
+            let mut sent = sent.lock();
+            if let Some(reserved) = sent.iter().rposition(|time| *time == now) {
+                sent.remove(reserved);
+            }
+        })
     }
 
     /// The first limit that refused a call, like "30 notices an hour".
@@ -74,19 +90,23 @@ impl FloodGuard {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use futures::future::{err, ok};
 
-    #[test]
-    fn only_successful_calls_within_the_period_count() {
+    #[tokio::test]
+    async fn only_successful_calls_within_the_period_count() {
         for Limit { operation, count_max, period, .. } in LIMITS {
             let guard = FloodGuard::default();
             let start = Instant::now();
             for _ in 0..count_max {
-                guard.run::<()>(operation, start, || Err(Error::unavailable("down"))).unwrap_err();
-                guard.run(operation, start, || Ok(())).unwrap();
+                guard
+                    .run::<()>(operation, start, err(Error::unavailable("down")))
+                    .await
+                    .unwrap_err();
+                guard.run(operation, start, ok(())).await.unwrap();
             }
             assert!(guard.exceeded().is_none());
-            guard.run(operation, start + period / 2, || Ok(())).unwrap_err();
-            guard.run(operation, start + period, || Ok(())).unwrap();
+            guard.run(operation, start + period / 2, ok(())).await.unwrap_err();
+            guard.run(operation, start + period, ok(())).await.unwrap();
             assert!(guard.exceeded().is_some());
         }
     }

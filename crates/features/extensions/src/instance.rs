@@ -1,12 +1,14 @@
 //! Runs an extension instance on its own thread and calls its exports.
 
 use crate::{
-    Extensions,
-    code::{Code, Export},
+    Extensions, Limits,
+    code::{Code, Compiled, Export, PlainProgram},
     gate::Gate,
+    host_calls::{HostCalls, Purpose},
+    http::resident::Resident,
     letter::Letter,
     limits::{DRAIN_MAX, INIT_MAX},
-    raw,
+    raw::{self, RawState},
     shared_state::SharedState,
 };
 use althing_plugins::{Bounds, Ended, Guest, Level, Run, State};
@@ -43,8 +45,15 @@ pub(crate) enum Handled {
 /// A running extension. Dropping it terminates the guest, even mid-call.
 pub(crate) struct Instance {
     pub(crate) code: Arc<Code>,
-    guest: Guest<Gate>,
+    running: Running,
     _ends_calls: DropGuard,
+}
+
+enum Running {
+    Plain(Guest<Gate>, Arc<PlainProgram>),
+    App(Resident),
+    /// An app that only answers requests needs no lasting instance.
+    Nothing,
 }
 
 impl Instance {
@@ -53,27 +62,38 @@ impl Instance {
         shared_state: &Arc<SharedState>,
         code: Arc<Code>,
     ) -> Result<Self> {
-        let memory_bytes_max = code.limits().memory_bytes_max as usize;
-        let bounds = Bounds {
-            memory_bytes_max,
-            // Each string passed to `call` may be as large as the memory. An oversized payload must be an error, not a
-            // trap.
-            transfer_bytes_max: memory_bytes_max.saturating_mul(4),
-            cpu_max: Some(Duration::from_millis(code.limits().cpu_ms_max.into())),
-            // A guest that keeps a core busy yields even to the node's own background work.
-            eager_niceness: althing_realm::background::niceness().saturating_mul(2),
-        };
         let ended = CancellationToken::new();
-        let gate = Gate::new(extensions, shared_state, &code, ended.clone());
-        let guest =
-            Guest::start(bounds, "althing-ext", &code.compiled.program, &shared_state.lines, gate)?;
-        let init = code.compiled.init.clone();
-        let config = code.config.clone();
-        let instance = Self { code, guest, _ends_calls: ended.drop_guard() };
-        let (started,): (Result<(), String>,) =
-            instance.run("init", INIT_MAX, typed(init, (config,), raw::init)).await?;
+        let calls = HostCalls::new(extensions, shared_state, &code, Purpose::Events, ended.clone());
+        let running = match &code.compiled {
+            Compiled::Plain(plain) => {
+                let gate = Gate { raw: RawState::default(), calls };
+                let bounds = bounds(code.limits());
+                let guest =
+                    Guest::start(bounds, "althing-ext", &plain.program, &shared_state.lines, gate)?;
+                Running::Plain(guest, Arc::clone(plain))
+            }
+            Compiled::App(app) if app.init.is_some() || code.version.manifest.has_events() => {
+                Running::App(Resident::start(app, calls)?)
+            }
+            Compiled::App(_) => Running::Nothing,
+        };
+        let instance = Self { code, running, _ends_calls: ended.drop_guard() };
+        let (started,) = instance.within("init", INIT_MAX, instance.init()).await?;
         started.map_err(|reason| Error::guest_failed(format!("init: {reason}")))?;
         Ok(instance)
+    }
+
+    async fn init(&self) -> Result<(Result<(), String>,), Ended> {
+        let args = (self.code.config.clone(),);
+        if let Running::Plain(guest, plain) = &self.running {
+            call(guest, typed(plain.init.clone(), args, raw::init)).await
+        } else if let Running::App(app) = &self.running
+            && let Some(export) = app.program.init
+        {
+            app.call(export, args).await
+        } else {
+            Ok((Ok(()),))
+        }
     }
 
     /// Delivers events in order, and counts the completed ones in `done`. Stops at the first other result, or when the
@@ -85,65 +105,112 @@ impl Instance {
         letters: Vec<Arc<Letter>>,
         done: Arc<AtomicUsize>,
     ) -> Result<Result<Handled, String>> {
-        let Some(export) = self.code.compiled.on_event.clone() else {
+        if let Running::Plain(guest, plain) = &self.running
+            && let Some(export) = plain.on_event.clone()
+        {
+            let run = batch(export, *self.code.limits(), letters, done);
+            self.within("on-event", Duration::MAX, call(guest, run)).await
+        } else if let Running::App(app) = &self.running
+            && let Some(export) = app.program.on_event
+            && let Some(letter) = letters.first()
+        {
+            let event = (letter.topic().to_owned(), letter.payload.clone());
+            let (answer,): (Result<Handled, String>,) =
+                self.within("on-event", Duration::MAX, app.call(export, event)).await?;
+            done.store(usize::from(answer == Ok(Handled::Done)), Ordering::Relaxed);
+            Ok(answer)
+        } else {
             done.store(letters.len(), Ordering::Relaxed);
-            return Ok(Ok(Handled::Done));
-        };
-        let limits = self.code.limits();
-        let tightest = Duration::from_millis(limits.cpu_ms_max.min(limits.wall_ms_max).into());
-        let span = BATCH_MAX.min(tightest / BATCH_SHARE);
-        let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| {
-            let on_event = match export {
-                Export::Component(index) => Some(instance.get_typed_func(&mut *store, index)?),
-                Export::Raw(_) => None,
-            };
-            let begun = Instant::now();
-            for letter in &letters {
-                let event = (letter.topic(), letter.payload.as_str());
-                let answer = match &on_event {
-                    Some(on_event) => on_event.call(&mut *store, event)?,
-                    None => (raw::on_event(store.as_context_mut(), event)?,),
-                };
-                match answer {
-                    (Ok(Handled::Done),) => done.fetch_add(1, Ordering::Relaxed),
-                    (answer,) => return Ok(answer),
-                };
-                if begun.elapsed() >= span {
-                    break;
-                }
-            }
             Ok(Ok(Handled::Done))
-        };
-        self.run("on-event", Duration::MAX, run).await
+        }
     }
 
     /// Calls `cleanup` and drops the instance, so no guest code runs afterwards.
     pub(crate) async fn clean_up(self, shared_state: &SharedState) {
-        if let Some(export) = self.code.compiled.cleanup.clone()
-            && let Err(error) =
-                self.run("cleanup", DRAIN_MAX, typed(export, (), raw::clean_up)).await
-        {
+        let cleanup = async {
+            if let Running::Plain(guest, plain) = &self.running
+                && let Some(export) = plain.cleanup.clone()
+            {
+                call(guest, typed(export, (), raw::clean_up)).await
+            } else if let Running::App(app) = &self.running
+                && let Some(export) = app.program.cleanup
+            {
+                app.call(export, ()).await
+            } else {
+                Ok(())
+            }
+        };
+        if let Err(error) = self.within("cleanup", DRAIN_MAX, cleanup).await {
             shared_state.note(Level::Warn, &error.message);
         }
     }
 
-    async fn run<R: Send + 'static>(
+    /// Waits for the `answer` of the export `name`, for `most` or the manifest's limit, whichever is shorter.
+    async fn within<R>(
         &self,
         name: &str,
         most: Duration,
-        run: impl Run<Gate, R>,
+        answer: impl Future<Output = Result<R, Ended>>,
     ) -> Result<R> {
-        let (done, answer) = oneshot::channel();
-        self.guest.send(run, move |result| drop(done.send(result)));
         let wall = Duration::from_millis(self.code.limits().wall_ms_max.into());
         let reason = match timeout(wall.min(most), answer).await {
-            Ok(Ok(Ok(result))) => return Ok(result),
-            Ok(Ok(Err(ended))) => ended.to_string(),
-            Ok(Err(_)) => Ended::Gone.to_string(),
+            Ok(Ok(result)) => return Ok(result),
+            Ok(Err(ended)) => ended.to_string(),
             Err(_) if most < wall => Ended::Late(most).to_string(),
             Err(_) => format!("{} (limits.wall_ms_max)", Ended::Late(wall)),
         };
         Err(Error::guest_failed(format!("{name}: {reason}")))
+    }
+}
+
+fn bounds(limits: &Limits) -> Bounds {
+    let memory_bytes_max = limits.memory_bytes_max as usize;
+    Bounds {
+        memory_bytes_max,
+        // Each string passed to `call` may be as large as the memory. An oversized payload must be an error, not a
+        // trap.
+        transfer_bytes_max: memory_bytes_max.saturating_mul(4),
+        cpu_max: Some(Duration::from_millis(limits.cpu_ms_max.into())),
+        // A guest that keeps a core busy yields even to the node's own background work.
+        eager_niceness: althing_realm::background::niceness().saturating_mul(2),
+    }
+}
+
+async fn call<R: Send + 'static>(guest: &Guest<Gate>, run: impl Run<Gate, R>) -> Result<R, Ended> {
+    let (done, answer) = oneshot::channel();
+    guest.send(run, move |result| drop(done.send(result)));
+    answer.await.unwrap_or(Err(Ended::Gone))
+}
+
+fn batch(
+    export: Export,
+    limits: Limits,
+    letters: Vec<Arc<Letter>>,
+    done: Arc<AtomicUsize>,
+) -> impl Run<Gate, Result<Handled, String>> {
+    let tightest = Duration::from_millis(limits.cpu_ms_max.min(limits.wall_ms_max).into());
+    let span = BATCH_MAX.min(tightest / BATCH_SHARE);
+    move |store: &mut Store<State<Gate>>, instance: &component::Instance| {
+        let on_event = match export {
+            Export::Component(index) => Some(instance.get_typed_func(&mut *store, index)?),
+            Export::Raw(_) => None,
+        };
+        let begun = Instant::now();
+        for letter in &letters {
+            let event = (letter.topic(), letter.payload.as_str());
+            let answer = match &on_event {
+                Some(on_event) => on_event.call(&mut *store, event)?,
+                None => (raw::on_event(store.as_context_mut(), event)?,),
+            };
+            match answer {
+                (Ok(Handled::Done),) => done.fetch_add(1, Ordering::Relaxed),
+                (answer,) => return Ok(answer),
+            };
+            if begun.elapsed() >= span {
+                break;
+            }
+        }
+        Ok(Ok(Handled::Done))
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::{
     Extensions,
     code::Code,
+    http::served::keep_loaded,
     limits::PAUSE_MAX,
     placement::{Duty, lease_name},
     record::{Progress, Record},
@@ -30,6 +31,8 @@ struct InstanceLoop {
 
 pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedState>) {
     let ended = shared_state.ended.clone();
+    let loads = keep_loaded(Arc::clone(&extensions), Arc::clone(&shared_state)).boxed();
+    extensions.node.tracker().spawn(ended.clone().run_until_cancelled_owned(loads));
     let instance_loop = Arc::new(InstanceLoop { extensions, shared_state });
     let ahead = Arc::clone(&instance_loop).compile_ahead().boxed();
     instance_loop.extensions.node.tracker().spawn(ended.clone().run_until_cancelled_owned(ahead));
@@ -53,13 +56,16 @@ pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedSta
 }
 
 impl InstanceLoop {
-    /// Precompiles the extension on standby nodes, since compiling an interpreter takes minutes.
+    /// Precompiles the extension on standby nodes, since compiling an interpreter takes minutes. An app is
+    /// loaded on every member anyway.
     async fn compile_ahead(self: Arc<Self>) {
         let mut cached = String::new();
         let mut backoff = Backoff::new(PAUSE, PAUSE_MAX);
         loop {
             let wanted = self.until(|_, record| {
-                let version = record.running().filter(|version| version.image != cached)?;
+                let version = record
+                    .running()
+                    .filter(|version| version.image != cached && !record.is_app())?;
                 self.extensions.standing.borrow().may_take_over(record).then(|| version.clone())
             });
             let (version, loading) = (wanted.await, self.shared_state.loading.lock().await);

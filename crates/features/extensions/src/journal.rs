@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// The last calls of an extension on one node, since that node started.
+/// The last calls of an extension on one node, since that node started. For an app, those of all members that respond.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Audit {
     /// The calls, oldest first.
@@ -54,7 +54,7 @@ impl Journal {
     }
 }
 
-/// An extension's recent log lines on one node, since that node started.
+/// An extension's recent log lines on one node, since that node started. For an app, those of all members that respond.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Logs {
     /// The lines, oldest first.

@@ -111,6 +111,13 @@ fn reaches(prefixes: &[String], path: &[u8]) -> bool {
     prefixes.iter().any(|prefix| is_prefix(prefix.as_bytes(), path))
 }
 
+impl Manifest {
+    /// Whether anything is delivered to `on-event`.
+    pub(crate) fn has_events(&self) -> bool {
+        !Interests::of(self).is_empty() || !self.schedules.is_empty()
+    }
+}
+
 impl Interests {
     pub(crate) fn of(manifest: &Manifest) -> Self {
         let key = |series: &String| {

@@ -3,7 +3,7 @@
 //! ```text
 //!   any node     operations/ ─> record: versions and settings      signer: key and grants
 //!                     │ peer service: trials, journals, logs, lags
-//!   each member  supervisor ─> shared_state ─> instance_loop ─> runner ─> instance ─> gate ─> the node's operations ─> acting
+//!   each member  supervisor ─> shared_state ─> instance_loop ─> runner ─> instance ─> gate ─> host_calls ─> operations ─> acting
 //!                  │                   placement,  │ mailbox           `call`, limits, journal          fence, grants
 //!                  │                   lease       │
 //!                  └─> reader ─> letter ─> queue ──┴─> operations/events: subscribers
@@ -12,9 +12,10 @@
 //!   schedule            firings, which the runner delivers between the queue's events
 //!   flood, health       limits on notices and messages; whether a device may rely on an extension
 //!   raw                 a core module in place of a component, between instance and gate
+//!   http/               apps: a fresh instance for each request, on any member
 //! ```
 //!
-//! Out of scope: specific operations, HTTP and tokens.
+//! Out of scope: specific operations, listeners and tokens.
 
 mod acting;
 pub mod api;
@@ -24,6 +25,8 @@ mod fence;
 mod flood;
 mod gate;
 mod health;
+mod host_calls;
+mod http;
 mod instance;
 mod instance_loop;
 mod instances;
@@ -51,6 +54,10 @@ mod signer;
 mod supervisor;
 mod topic;
 
+pub use self::http::{
+    App, HttpBody, Sender, files::StaticFiles, link::provides_import, settings::Http,
+    visitors::visit_grant,
+};
 pub use api::{EventLogged, EventPage, ExtensionList};
 pub use extensions::Extensions;
 pub use fence::SWITCH_DEMAND;
@@ -88,4 +95,33 @@ pub mod limits {
     pub const PAUSE_MAX: Duration = Duration::from_secs(60);
     /// An event is skipped after crashing this many instances.
     pub const CRASHES_MAX: u32 = 3;
+
+    /// Requests that one visitor or webhook may have in progress at one app, on each member.
+    pub const SENDER_REQUESTS_MAX: usize = 64;
+    /// Further requests of that sender that may wait for a place.
+    pub const SENDER_QUEUE_MAX: usize = 256;
+    /// Requests in progress for one app, on each member.
+    pub const APP_REQUESTS_MAX: usize = 96;
+    /// Requests in progress for all apps, on each member.
+    pub const NODE_REQUESTS_MAX: usize = 256;
+    /// How long a request waits for a place.
+    pub const QUEUE_WAIT_MAX: Duration = Duration::from_secs(5);
+    /// How long an app may take to begin its response, counted from the last piece of the request that it read.
+    pub const ANSWER_WAIT_MAX: Duration = Duration::from_secs(30);
+    /// How long an app waits for the next piece of a request's body.
+    pub const BODY_PAUSE_MAX: Duration = Duration::from_secs(20);
+    /// How long an instance keeps running after its sender has left.
+    pub const ABANDONED_MAX: Duration = Duration::from_secs(2);
+    /// How long after its arrival a request may command a device.
+    pub const DEVICE_REQUEST_AGE_MAX: Duration = Duration::from_secs(10);
+    /// Maximum size of a request's body for `wasi:http`. For `on-request`, the limit is `payload_bytes_max`.
+    pub const STREAMED_BODY_BYTES_MAX: u64 = 64 << 20;
+    /// Maximum size of a set of headers that an app creates.
+    pub const HEADER_BYTES_MAX: usize = 64 << 10;
+    /// Streams, headers and other host resources that an app's instance may hold.
+    pub const APP_HANDLES_MAX: usize = 512;
+    /// An app's requests together may grow their memories by this many times `memory_bytes_max`.
+    pub const APP_GROWTH_FACTOR: usize = 8;
+    /// Threads for the requests of one app.
+    pub const APP_THREADS_MAX: usize = 8;
 }

@@ -58,12 +58,16 @@ impl Mailbox {
         {
             return Err(denial(version, &first));
         }
+        // An app hears what it publishes, because that is how its requests reach `on-event`.
+        let is_app = version.manifest.http.is_some();
         // Check each event: the owner may have declined a path, or an exclusive grant may hide part of one.
         let is_open = |letter: &Letter| match &letter.cause {
             Cause::Entry { need, author } | Cause::Reading { need, author } => {
                 !signer.is_own(author) && may(need)
             }
-            Cause::Published { need, publisher, .. } => *publisher != writer && may(need),
+            Cause::Published { need, publisher, .. } => {
+                (is_app || *publisher != writer) && may(need)
+            }
             Cause::Resync(_) | Cause::Schedule { .. } => true,
         };
         // The queue may still hold events for an earlier version.

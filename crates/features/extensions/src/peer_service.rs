@@ -1,16 +1,16 @@
 //! Routes requests to the node that runs an instance.
 
 use crate::{
-    Extension, Extensions, Lag, Logs, Placement, VersionShown,
+    Audit, Called, Extension, Extensions, Lag, LogLine, Logs, Placement, VersionShown,
     code::Code,
     instance::Instance,
     placement::Duty,
-    record::{Record, decode, encode},
+    record::{Record, Version, decode, encode},
     shared_state::SharedState,
 };
 use althing_plugins::Level;
 use althing_protocol::{Error, Kind, Result};
-use althing_realm::{Freshness, PeerService};
+use althing_realm::{Freshness, PeerService, blocking_with};
 use bytes::Bytes;
 use futures::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
@@ -36,12 +36,19 @@ const LAGS_WAIT: Duration = Duration::from_secs(1);
 /// How long a test-started instance is kept while waiting for its record to commit.
 const RECORD_WAIT: Duration = Duration::from_secs(60);
 
+/// How long an app's log or journal waits for a member.
+const HISTORY_WAIT: Duration = Duration::from_secs(2);
+/// How long an upgrade of an app waits for the other members to compile it.
+const COMPILE_WAIT: Duration = Duration::from_secs(120);
+
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Question {
     Audit,
     Logs,
     /// Test-starts the active version of a record that is not yet committed.
     Trial(Box<Record>),
+    /// Fills the cache with a version that is about to become active.
+    Compile(Box<Version>),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -72,6 +79,11 @@ impl Extensions {
         let shown = self.show(name).await?;
         let me = self.realm().me();
         let mut members: Vec<_> = shown.instances.iter().map(|instance| instance.member).collect();
+        if let Question::Trial(record) = &question
+            && let Some(version) = record.running().filter(|_| record.is_app())
+        {
+            self.compile_everywhere(version).await?;
+        }
         let is_trial = matches!(question, Question::Trial(_));
         let message = Bytes::from(encode(&Message::About(name.to_owned(), question)));
         if let Some(member) = chosen.filter(|member| !members.contains(member)) {
@@ -93,6 +105,79 @@ impl Extensions {
             }
         }
         self.ask_at(last, &message).await
+    }
+
+    pub(crate) async fn logs(&self, name: &str, chosen: Option<u64>) -> Result<Logs> {
+        let parts: Vec<Logs> = self.history(name, chosen, Question::Logs).await?;
+        let lines = parts.into_iter().map(|part| part.lines).collect();
+        Ok(Logs { lines: merge(lines, |line: &LogLine| line.time_us) })
+    }
+
+    pub(crate) async fn audit(&self, name: &str, chosen: Option<u64>) -> Result<Audit> {
+        let parts: Vec<Audit> = self.history(name, chosen, Question::Audit).await?;
+        let calls = parts.into_iter().map(|part| part.calls).collect();
+        Ok(Audit { calls: merge(calls, |call: &Called| call.time_us) })
+    }
+
+    /// Asks one member that runs the extension. Any member may have served an app, so for an app, asks all that respond.
+    async fn history<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        chosen: Option<u64>,
+        question: Question,
+    ) -> Result<Vec<T>> {
+        // Read locally, since an app's log must explain its failures when the realm has no quorum.
+        let record = self.inspect(Freshness::Local, name, |_, view, name| Record::get(view, name));
+        if !record.await?.is_some_and(|record| record.is_app()) {
+            return Ok(vec![self.ask(name, chosen, question).await?]);
+        }
+        let mut members = self.member_ids().await?;
+        members.retain(|member| chosen.is_none_or(|chosen| chosen == *member));
+        let message = &Bytes::from(encode(&Message::About(name.to_owned(), question)));
+        let ask = |member| self.ask_briefly::<T>(member, message, HISTORY_WAIT);
+        let answers: Vec<T> =
+            join_all(members.into_iter().map(ask)).await.into_iter().flatten().collect();
+        if answers.is_empty() {
+            return Err(Error::unavailable(format!(
+                "extension {name}: no member that was asked has responded; `althing status` shows the members"
+            )));
+        }
+        Ok(answers)
+    }
+
+    /// Has the members compile an app's next version while the old one still answers. A member that fails to do so
+    /// compiles it after the switch.
+    async fn compile_everywhere(&self, version: &Version) -> Result<()> {
+        let question = Question::Compile(Box::new(version.clone()));
+        let message =
+            &Bytes::from(encode(&Message::About(version.manifest.name.clone(), question)));
+        let compile = |member| async move {
+            // A silent member must not cost the whole wait.
+            self.lags_of(member).await?;
+            self.ask_briefly::<()>(member, message, COMPILE_WAIT).await
+        };
+        join_all(self.member_ids().await?.into_iter().map(compile)).await;
+        Ok(())
+    }
+
+    async fn member_ids(&self) -> Result<Vec<u64>> {
+        let members = blocking_with(self.realm(), |realm| realm.members()).await?;
+        Ok(members.iter().map(|member| member.id).collect())
+    }
+
+    /// Returns `None` unless `member` answers successfully within `wait`.
+    async fn ask_briefly<T: DeserializeOwned>(
+        &self,
+        member: u64,
+        message: &Bytes,
+        wait: Duration,
+    ) -> Option<T> {
+        let answer = timeout(wait, self.realm().ask_member(member, TOPIC, message.clone(), wait));
+        decode("answer of a member", &answer.await.ok()?.ok()?).ok()
+    }
+
+    async fn lags_of(&self, member: u64) -> Option<HashMap<String, Lag>> {
+        self.ask_briefly(member, &encode(&Message::Lags).into(), LAGS_WAIT).await
     }
 
     /// Sends `message` to `member`, or to the leader if `None`.
@@ -119,13 +204,7 @@ impl Extensions {
         // Skip members without recorded progress, whose binary may lack this peer service.
         let started = instances.filter(|instance| instance.state != crate::State::Starting);
         let members: BTreeSet<_> = started.map(|instance| instance.member).collect();
-        let ask = |member| async move {
-            let message = encode(&Message::Lags).into();
-            let answer =
-                timeout(LAGS_WAIT, self.realm().ask_member(member, TOPIC, message, LAGS_WAIT));
-            let lags: HashMap<String, Lag> = decode("lags", &answer.await.ok()?.ok()?).ok()?;
-            Some((member, lags))
-        };
+        let ask = |member| async move { Some((member, self.lags_of(member).await?)) };
         let all: HashMap<_, _> =
             join_all(members.into_iter().map(ask)).await.into_iter().flatten().collect();
         for Extension { name, instances, .. } in extensions {
@@ -179,6 +258,16 @@ impl Extensions {
     }
 }
 
+/// Orders the items of several members by time. One member's keep their order, even if its clock was set back.
+fn merge<T>(parts: Vec<Vec<T>>, time_us: fn(&T) -> u64) -> Vec<T> {
+    let is_mixed = parts.len() > 1;
+    let mut all: Vec<_> = parts.into_iter().flatten().collect();
+    if is_mixed {
+        all.sort_by_key(time_us);
+    }
+    all
+}
+
 impl PeerService for Extensions {
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
@@ -188,13 +277,21 @@ impl PeerService for Extensions {
             };
             let message = format!("extension {name}: the node has not loaded it yet; try again");
             let unseated = || Error::unavailable(&message).retry_after_ms(50);
-            let shared_state =
-                self.shared_states.lock().get(&name).cloned().ok_or_else(unseated)?;
+            let shared_state = self.shared_state(&name).ok_or_else(unseated)?;
             Ok(Bytes::from(match question {
                 Question::Audit => encode(&shared_state.journal.audit()),
                 Question::Logs => {
                     let lines = shared_state.lines.last(usize::MAX).into_iter();
                     encode(&Logs { lines: lines.map(Into::into).collect() })
+                }
+                Question::Compile(version) => {
+                    let compile = async {
+                        self.realm().view(Freshness::Linearizable).await?;
+                        let _loading = shared_state.loading.lock().await;
+                        Code::load(&self, &Record::default(), &version).await.map(drop)
+                    };
+                    let compiled = shared_state.ended.run_until_cancelled(compile).await;
+                    encode(&compiled.ok_or_else(unseated)??)
                 }
                 Question::Trial(record) => {
                     let trial = self.try_out(Arc::clone(&shared_state), &record);

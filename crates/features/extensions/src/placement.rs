@@ -46,7 +46,7 @@ pub(crate) fn suits(placement: &Placement, member: &v1::Member) -> bool {
 impl PlacementFacts {
     /// None if the extension should not run on this node.
     pub(crate) fn duty(&self, record: &Record) -> Option<Duty> {
-        let manifest = &record.active.as_ref()?.manifest;
+        let manifest = &record.active.as_ref().filter(|version| !version.only_serves)?.manifest;
         let is_placed = match &manifest.placement {
             Placement::Leader => self.leads,
             placement => self.member.as_ref().is_some_and(|member| suits(placement, member)),

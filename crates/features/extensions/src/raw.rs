@@ -1,7 +1,7 @@
 //! The raw ABI, for core modules instead of components. This file only copies strings to and from guest memory.
 
 use crate::{
-    code::{Compiled, Export},
+    code::{Export, PlainProgram},
     gate::{self, Gate, Store},
     instance::Handled,
 };
@@ -29,7 +29,7 @@ pub(crate) struct RawState {
     pages: Range<usize>,
 }
 
-pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
+pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<PlainProgram> {
     let module = engine.load_module(bytes)?;
     let linked = Linker::new(engine.wasmtime())
         .func_wrap("spacedrive", "spacedrive_call", call)
@@ -43,7 +43,7 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     let cleanup = export("plugin_cleanup");
     let on_event = export("plugin_on_event");
     let program = engine.load(EMPTY_COMPONENT, &engine.linker())?;
-    Ok(Compiled { program, init, cleanup, on_event })
+    Ok(PlainProgram { program, init, cleanup, on_event })
 }
 
 fn incompatible_module(module: &wasmtime::Module) -> Error {
@@ -87,7 +87,7 @@ fn call(
     payload_bytes: u32,
 ) -> OrTrap<u32> {
     let state = caller.data();
-    let own = state.data.extensions.realm().id();
+    let own = state.data.calls.extensions.realm().id();
     let memory = instance(state)?.1.data(&caller);
     let texts = text(memory, "method", method_at, method_bytes).and_then(|method| {
         let library = (library_at != 0).then(|| bytes(memory, "library id", library_at, 16));
@@ -101,7 +101,7 @@ fn call(
         state.lines.add(Level::Warn, &format!("spacedrive_call: {}", error.message))
     });
     let reply = texts.and_then(|(method, realm, payload)| {
-        state.data.call(method, realm.as_deref(), payload, state.yields())
+        state.data.wait(state.data.calls.call(method, realm.as_deref(), payload), state.yields())
     });
     give(&mut caller.as_context_mut(), &reply.unwrap_or_else(gate::error_json))
 }

@@ -124,9 +124,7 @@ impl Runner {
         if self.extensions.standing.borrow().duty(&record) != Some(self.duty) {
             return false;
         }
-        let replaced = || async {
-            drop(shared_state.record.subscribe().wait_for(|now| now.run != record.run).await)
-        };
+        let replaced = || shared_state.replaced(record.run);
         let drained = async {
             replaced().await;
             sleep(DRAIN_MAX).await;

@@ -1,6 +1,7 @@
 //! Per-extension state that the supervisor, runner, guest and peer service share on each member.
 
 use crate::{
+    http::served::Loaded,
     journal::Journal,
     letter::Interests,
     queue::{Listening, Queue},
@@ -24,6 +25,8 @@ pub(crate) struct SharedState {
     pub(crate) lease: Mutex<Weak<Lease>>,
     /// Held while loading code, to avoid compiling it twice concurrently during failover.
     pub(crate) loading: tokio::sync::Mutex<()>,
+    /// The version that answers requests, if the extension is an app.
+    pub(crate) loaded: watch::Sender<Option<Loaded>>,
     pub(crate) lines: Arc<Lines>,
     pub(crate) journal: Journal,
     /// Cancelled when the extension is removed, or this node stops.
@@ -46,6 +49,11 @@ impl SharedState {
         let interests = record.running().map(|version| Interests::of(&version.manifest));
         self.listening.send_replace(interests.map(Arc::new));
         self.record.send_replace(Arc::new(record));
+    }
+
+    /// Returns once `run` is no longer the current one.
+    pub(crate) async fn replaced(&self, run: u64) {
+        drop(self.record.subscribe().wait_for(|now| now.run != run).await);
     }
 
     pub(crate) fn has_lease(&self) -> bool {

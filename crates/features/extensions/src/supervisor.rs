@@ -1,15 +1,15 @@
 //! Follows the log once per node, maintains each extension's shared state, and fills all queues.
 
 use crate::{
-    Extensions, instance_loop,
+    App, Extensions, instance_loop,
     letter::is_model,
     placement::PlacementFacts,
     record::{RECORDS, Record},
     shared_state::SharedState,
 };
 use althing_context::Followed;
-use althing_protocol::Result;
-use althing_realm::{ChangedKey, Freshness, GrantTable, View, blocking_with, kv};
+use althing_protocol::{Error, Result};
+use althing_realm::{ChangedKey, Freshness, GrantTable, View, blocking, blocking_with, kv};
 use std::{
     collections::BTreeSet,
     mem::replace,
@@ -77,7 +77,9 @@ impl Supervisor {
     /// extension.
     fn follows(&self) -> bool {
         let Extensions { queues, shared_states, .. } = &*self.extensions;
-        !queues.is_empty() || (self.extensions.realm().leads() && !shared_states.lock().is_empty())
+        let may_start = |it: &Arc<SharedState>| !it.record().only_serves();
+        !queues.is_empty()
+            || (self.extensions.realm().leads() && shared_states.lock().values().any(may_start))
     }
 
     async fn wait(&mut self) {
@@ -142,24 +144,73 @@ impl Extensions {
     }
 
     /// Scans all records, and returns the new position. Blocks.
-    fn scan(self: &Arc<Self>, view: &View) -> Result<u64> {
+    pub(crate) fn scan(self: &Arc<Self>, view: &View) -> Result<u64> {
         let mut names: BTreeSet<_> = self.shared_states.lock().keys().cloned().collect();
         names.extend(Record::names(view)?);
         names.iter().try_for_each(|name| self.refresh(view, name))?;
         Ok(view.applied().index)
     }
 
-    /// Creates, updates or removes one extension's shared state. Blocks.
+    /// Returns an extension's shared state as of `read`, without waiting for the supervisor.
+    pub(crate) async fn current(
+        self: &Arc<Self>,
+        read: Freshness,
+        name: &str,
+    ) -> Result<Option<Arc<SharedState>>> {
+        if !self.is_supervising() {
+            return Err(Error::unavailable(
+                "this node is an observer, or is shutting down; try another node",
+            ));
+        }
+        let view = self.realm().view(read).await?;
+        // Every request reads this one key, so it is in memory. A blocking thread would cost more than the read.
+        if !self.is_current(&view, name)? {
+            let this = Arc::clone(self);
+            let name = name.to_owned();
+            blocking(move || this.refresh(&view, &name)).await?;
+        }
+        Ok(self.shared_state(name))
+    }
+
+    pub(crate) fn is_supervising(&self) -> bool {
+        !self.realm().observes() && !self.node.stopping().is_cancelled()
+    }
+
+    fn publish_app(&self, name: &str, app: Option<App>) {
+        self.apps.send_if_modified(|apps| {
+            if apps.get(name) == app.as_ref() {
+                return false;
+            }
+            match app {
+                Some(app) => Arc::make_mut(apps).insert(name.to_owned(), app),
+                None => Arc::make_mut(apps).remove(name),
+            };
+            true
+        });
+    }
+
+    fn is_current(&self, view: &View, name: &str) -> Result<bool> {
+        let known = self.shared_state(name).map_or(0, |known| known.record().revision);
+        Ok(kv::revision(view, &format!("{RECORDS}{name}"))? == known)
+    }
+
+    /// Creates, updates or removes one extension's shared state, if it differs from `view`. Blocks.
     fn refresh(self: &Arc<Self>, view: &View, name: &str) -> Result<()> {
-        let stored = kv::get(view, &format!("{RECORDS}{name}"))?;
-        let known = self.shared_states.lock().get(name).map(|shared_state| shared_state.record());
-        if stored.as_ref().map(|it| it.modify) == known.as_ref().map(|it| it.revision) {
+        if self.is_current(view, name)? {
             return Ok(());
         }
+        // A request may have published a record that is newer than `view`.
+        let _refreshing = self.refreshing.lock();
+        let view = &self.realm().local_view();
+        if self.is_current(view, name)? {
+            return Ok(());
+        }
+        let known = self.shared_state(name).map(|shared_state| shared_state.record());
         // One damaged record must not stop the other extensions.
         let record = Record::get(view, name)
             .inspect_err(|error| tracing::warn!(%error, "an extension is not running"))
             .unwrap_or_default();
+        self.publish_app(name, record.as_ref().and_then(App::of));
         let mut shared_states = self.shared_states.lock();
         // Since the last scan, the extension may have been removed, and another one installed under its name.
         if record.as_ref().map(|it| it.created) != known.map(|it| it.created) {

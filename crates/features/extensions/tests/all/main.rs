@@ -2,6 +2,8 @@
 //! settings.
 #![allow(clippy::unwrap_used, missing_docs)]
 
+mod app_records;
+mod apps;
 mod authority;
 mod events;
 mod probe;

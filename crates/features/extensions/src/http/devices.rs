@@ -1,0 +1,81 @@
+//! Decides whether a request may move a device. These rules apply on top of the app's grants.
+
+use super::Sender;
+use crate::{
+    flood::PUBLISH, host_calls::HostCalls, limits::DEVICE_REQUEST_AGE_MAX, permit::DEMAND,
+};
+use althing_protocol::{Error, Result};
+use althing_realm::Freshness;
+use http::Method;
+use tokio::time::Instant;
+
+/// What the rules need to know about a request.
+#[derive(Clone, Copy)]
+pub(crate) struct RequestFacts {
+    arrived: Instant,
+    /// A link on any site, a prefetch or a restored tab makes a browser send such a request.
+    may_be_unintended: bool,
+}
+
+impl RequestFacts {
+    pub(super) fn new(sender: &Sender, method: &Method) -> Self {
+        let is_visitor = matches!(sender, Sender::Visitor { .. });
+        Self { arrived: Instant::now(), may_be_unintended: is_visitor && method.is_safe() }
+    }
+
+    /// Checks a call of the operation with the registered name `operation`.
+    pub(crate) async fn allow(self, operation: &str, calls: &HostCalls) -> Result<()> {
+        if !matches!(operation, DEMAND | PUBLISH) {
+            return Ok(());
+        }
+        // A reload ends an extension's demands. A request that is still draining must not bring one back.
+        let current =
+            calls.extensions.current(Freshness::Linearizable, &calls.shared_state.name).await?;
+        if current.is_none_or(|current| current.record().run != calls.code.run) {
+            return Err(Error::conflict(format!(
+                "{operation}: the app was changed during this request; send the request again"
+            )));
+        }
+        self.check(operation, calls.code.version.manifest.has_events())
+    }
+
+    fn check(self, operation: &str, has_events: bool) -> Result<()> {
+        let reason = if self.may_be_unintended {
+            "a visitor's GET or HEAD must not command a device, since any link can cause one; use POST".to_owned()
+        } else if has_events && operation == DEMAND {
+            // An extension has one demand per device. A tap on "open" would erase the "closed" that a leak caused.
+            "a request must not replace the demands of this extension's events; publish an event to one of \
+             its `topics`, and make the demand in on-event"
+                .to_owned()
+        } else if self.arrived.elapsed() > DEVICE_REQUEST_AGE_MAX {
+            format!(
+                "the request is more than {} s old, and could undo a later one; command the device sooner",
+                DEVICE_REQUEST_AGE_MAX.as_secs()
+            )
+        } else {
+            return Ok(());
+        };
+        Err(Error::denied(format!("{operation}: {reason}")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use althing_protocol::PublicKey;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_deliberate_and_recent_request_commands_a_device() {
+        let ann = Sender::Visitor { name: "ann".to_owned(), key: PublicKey::default() };
+        let button = Sender::Webhook { label: "button".to_owned() };
+        for operation in [DEMAND, PUBLISH] {
+            assert!(RequestFacts::new(&ann, &Method::GET).check(operation, false).is_err());
+            assert!(RequestFacts::new(&button, &Method::GET).check(operation, false).is_ok());
+            let tap = RequestFacts::new(&ann, &Method::POST);
+            assert!(tap.check(operation, false).is_ok());
+            assert_eq!(tap.check(operation, true).is_ok(), operation == PUBLISH);
+            tokio::time::advance(2 * DEVICE_REQUEST_AGE_MAX).await;
+            assert!(tap.check(operation, false).is_err());
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! Links an app's component, and names the imports that this host lacks.
+
+use super::{config, handler::Handler, keyvalue, state::AppState};
+use crate::{
+    code::find_export,
+    gate::{self, Texts},
+};
+use althing_plugins::{Clock, Engine, Level};
+use althing_protocol::{Error, Kind, Result};
+use std::sync::Arc;
+use wasmparser::{ComponentTypeRef, Parser, Payload, TypeBounds};
+use wasmtime::{
+    StoreContextMut,
+    component::{ComponentExportIndex, InstancePre, Linker, WasmStr},
+};
+
+/// The interfaces of WASI 0.2, by package.
+const WASI: [(&str, &str); 7] = [
+    (
+        "wasi:cli",
+        "environment exit stdin stdout stderr terminal-input terminal-output terminal-stdin \
+         terminal-stdout terminal-stderr",
+    ),
+    ("wasi:clocks", "monotonic-clock wall-clock"),
+    ("wasi:filesystem", "preopens types"),
+    ("wasi:http", "outgoing-handler types"),
+    ("wasi:io", "error poll streams"),
+    ("wasi:random", "insecure insecure-seed random"),
+    (
+        "wasi:sockets",
+        "instance-network ip-name-lookup network tcp tcp-create-socket udp udp-create-socket",
+    ),
+];
+/// A draft matches only its exact version.
+const DRAFTS: [&str; 4] = [
+    "wasi:keyvalue/store@0.2.0-draft",
+    "wasi:keyvalue/atomics@0.2.0-draft",
+    "wasi:keyvalue/batch@0.2.0-draft",
+    "wasi:config/store@0.2.0-rc.1",
+];
+/// Imports that one refusal names.
+const NAMED_IMPORTS_MAX: usize = 64;
+
+/// A compiled and linked app.
+pub(crate) struct AppProgram {
+    pub(super) linked: InstancePre<AppState>,
+    pub(super) clock: Arc<Clock>,
+    pub(super) handler: Handler,
+    pub(crate) has_storage: bool,
+    pub(crate) init: Option<ComponentExportIndex>,
+    pub(crate) cleanup: Option<ComponentExportIndex>,
+    pub(crate) on_event: Option<ComponentExportIndex>,
+}
+
+/// Whether an app may import the interface `name`, like `wasi:http/types@0.2.6`.
+pub fn provides_import(name: &str) -> bool {
+    let Some((path, version)) = name.split_once('@') else { return false };
+    if version.contains('-') {
+        return DRAFTS.contains(&name);
+    }
+    let Some((package, interface)) = path.split_once('/') else { return false };
+    let is_wasi = WASI.iter().any(|(known, interfaces)| {
+        *known == package && interfaces.split(' ').any(|known| known == interface)
+    });
+    (is_wasi && version.starts_with("0.2."))
+        || (path == "althing:extension/host" && version.starts_with("1."))
+}
+
+/// Compiles `bytes`, or takes them from the cache. Blocks.
+pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<AppProgram> {
+    if Parser::is_core_wasm(bytes) {
+        return Err(Error::invalid(
+            "is a core module, which cannot answer requests; build a component, or remove [http] from the manifest",
+        ));
+    }
+    let linker = linker(engine).map_err(|error| Error::internal(format!("{error:#}")))?;
+    let linked = engine.load_component(bytes).and_then(|component| {
+        linker.instantiate_pre(&component).map_err(|error| {
+            Error::invalid(format!("does not fit this host: {error:#}; build it for WASI 0.2"))
+        })
+    });
+    // The linker stops at the first missing import, and a component for WASI 0.3 does not even compile.
+    let linked = linked.map_err(|error| match missing_imports(bytes) {
+        missing if missing.is_empty() || error.kind != Kind::Invalid => error,
+        missing => Error::invalid(format!(
+            "imports {}, which this host does not provide; build it for WASI 0.2, with \
+             wasi:keyvalue@0.2.0-draft for data and wasi:config@0.2.0-rc.1 for settings",
+            missing.join(", ")
+        )),
+    })?;
+    let component = linked.component();
+    let handler = Handler::of(component).ok_or_else(|| {
+        Error::invalid(
+            "exports neither wasi:http/incoming-handler@0.2 nor althing:extension/requests; add a handler \
+             for requests, or remove [http] from the manifest",
+        )
+    })?;
+    Ok(AppProgram {
+        clock: engine.clock(),
+        handler,
+        has_storage: keyvalue::is_imported_by(component),
+        init: find_export(component, "start", "init"),
+        cleanup: find_export(component, "stop", "cleanup"),
+        on_event: find_export(component, "events", "on-event"),
+        linked,
+    })
+}
+
+/// Whether `bytes` are a component for `wasi:http`. Blocks.
+pub(crate) fn is_wasi_handler(engine: &Engine, bytes: &[u8]) -> bool {
+    let handler = engine.load_component(bytes).ok().as_ref().and_then(Handler::of);
+    matches!(handler, Some(Handler::Streaming(_)))
+}
+
+fn linker(engine: &Engine) -> wasmtime::Result<Linker<AppState>> {
+    type Store<'a> = StoreContextMut<'a, AppState>;
+
+    let mut linker = Linker::new(engine.wasmtime());
+    wasmtime_wasi::p2::add_to_linker_async(&mut linker)?;
+    wasmtime_wasi_http::p2::add_only_http_to_linker_async(&mut linker)?;
+    keyvalue::define(&mut linker)?;
+    config::define(&mut linker)?;
+    let mut host = linker.instance(gate::HOST)?;
+    host.func_wrap_async("call", |store: Store<'_>, texts: Texts| {
+        let calls = &store.data().calls;
+        // The task outlives a guest that is stopped meanwhile, so the call still reaches the journal.
+        let task = gate::read_call(&store, calls, &texts).map(|call| calls.runtime.spawn(call));
+        Box::new(async move {
+            let reply = match task {
+                Ok(task) => task.await?,
+                Err(error) => Err(error),
+            };
+            Ok((reply.map_err(gate::error_json),))
+        })
+    })?;
+    host.func_wrap("log", |store: Store<'_>, (level, text): (Level, WasmStr)| {
+        store.data().calls.shared_state.lines.add(level, &text.to_str(&store)?);
+        Ok(())
+    })?;
+    Ok(linker)
+}
+
+/// The imports of the outermost component that this host lacks.
+fn missing_imports(bytes: &[u8]) -> Vec<String> {
+    let mut names = Vec::new();
+    let mut depth = 0;
+    for payload in Parser::new(0).parse_all(bytes).map_while(Result::ok) {
+        match payload {
+            Payload::Version { .. } => depth += 1,
+            Payload::End(_) => depth -= 1,
+            Payload::ComponentImportSection(imports) if depth == 1 => {
+                let imports = imports.into_iter().map_while(Result::ok);
+                let needed = imports
+                    .filter(|it| !matches!(it.ty, ComponentTypeRef::Type(TypeBounds::Eq(_))));
+                names.extend(needed.map(|it| it.name.name).filter(|name| !provides_import(name)));
+            }
+            _ => {}
+        }
+    }
+    names.into_iter().take(NAMED_IMPORTS_MAX).map(crate::host_calls::shown).collect()
+}

@@ -2,6 +2,7 @@
 
 pub use crate::operations::{
     NameInput,
+    app_data::{AppDataInput, AppDataItem, AppDataPage, AppDataUsage},
     events::{EventLogged, EventPage, PublishInput, SubscribeInput},
     grants::GrantsInput,
     life::{ActivateInput, ReloadInput, RollbackInput},
@@ -36,6 +37,10 @@ pub const EXTENSION_DISABLE: Op<NameInput, Extension> = Op::new("action:extensio
 pub const EXTENSION_ENABLE: Op<NameInput, Extension> = Op::new("action:extension.enable.v1");
 /// Deletes a disabled extension.
 pub const EXTENSION_REMOVE: Op<NameInput, Nothing> = Op::new("action:extension.remove.v1");
+/// Lists what an app has stored.
+pub const EXTENSION_DATA: Op<AppDataInput, AppDataPage> = Op::new("query:extension.data.v1");
+/// Deletes what a disabled or removed app has stored.
+pub const EXTENSION_ERASE: Op<NameInput, Nothing> = Op::new("action:extension.erase.v1");
 /// Gives grants to an extension.
 pub const EXTENSION_GRANT: Op<GrantsInput, Extension> = Op::new("action:extension.grant.v1");
 /// Revokes grants.

@@ -2,6 +2,7 @@
 //!
 //! These are allowlists, so a method added to `sys` later is denied by default.
 
+use crate::http::visitors::{APP, VISIT};
 use althing_capsules::path::{RESERVED, SCRATCH};
 use althing_outbound::http::place;
 use althing_protocol::{
@@ -18,10 +19,13 @@ pub(crate) const MQTT_PUBLISH: &str = "mqtt.publish";
 pub(crate) const ALARM: &str = "alarm";
 /// Below this path, `sys/alarm` allows notices to a credential. Anywhere else, it allows changing alarms.
 pub(crate) const NOTICES: &str = "notice/";
+/// The records of webhooks. Each operation on them needs a grant at this path.
+const HOOKS: &str = "/.althing/hooks";
 
 /// Rejects any access that would change the realm's rules.
 pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
     let is_open = match (need.program.as_str(), need.method.as_str()) {
+        (SYS, _) if is_prefix(HOOKS.as_bytes(), &need.path) => false,
         (SYS, "get" | "get_raw" | "list" | "events") => true,
         (SYS, "status" | "programs" | "members" | "grants" | "log_read" | "sessions") => true,
         (SYS, "put" | "put_raw" | "delete") => !is_prefix(RESERVED.as_bytes(), &need.path),
@@ -37,6 +41,8 @@ pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
         (NODE, "events_publish" | "events_subscribe") => true,
         (NODE, method) if method.starts_with(place::METHODS) => true,
         (SYS | NODE | "*", _) => false,
+        // The other methods stay open, since a contract may be called `app`.
+        (APP, VISIT) => false,
         _ => true,
     };
     is_open.then_some(()).ok_or_else(|| closed(need))
@@ -115,6 +121,14 @@ mod tests {
         assert!(is_open(ALARM, "notice/phone") && is_open(MQTT_PUBLISH, "display"));
         assert!(!is_open(ALARM, "") && !is_open(ALARM, "notice") && !is_open(ALARM, "freezer"));
         assert!(!is_open(MQTT_PUBLISH, ""));
+    }
+
+    #[test]
+    fn no_extension_visits_an_app_or_lists_its_webhooks() {
+        assert!(check(&RequiredGrant::new(SYS, "list").at("/.althing/hooks/")).is_err());
+        assert!(check(&crate::visit_grant("shop")).is_err());
+        assert!(check(&RequiredGrant::new(APP, VISIT)).is_err());
+        assert!(check(&RequiredGrant::new(APP, "count")).is_ok());
     }
 
     #[test]

@@ -39,6 +39,12 @@ pub(crate) fn of(
     let Some(manifest) = record.active.as_ref().map(|active| &active.manifest) else {
         return Ok((State::Waiting, None, Vec::new()));
     };
+    if record.only_serves() {
+        let state = if record.is_disabled { State::Disabled } else { State::Running };
+        let serving =
+            |it: &v1::Member| InstanceShown { state, ..InstanceShown::of(record, it.id, None) };
+        return Ok((state, None, members.iter().map(serving).collect()));
+    }
     let suitable: Vec<_> = members.iter().filter(|it| suits(&manifest.placement, it)).collect();
     let words = words(view, manifest, &suitable)?.into_iter();
     let instances =

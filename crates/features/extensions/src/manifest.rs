@@ -1,6 +1,6 @@
 //! `althing.toml` of an extension.
 
-use crate::{Schedule, limits::MANIFEST_BYTES_MAX, record::encode, schedule};
+use crate::{Http, Schedule, limits::MANIFEST_BYTES_MAX, record::encode, schedule};
 use althing_protocol::{
     EXTENSION_ROLE, Error, ProgramId, Result, check_labels,
     limits::{GUEST_MEMORY_BYTES_MAX, PROGRAM_ID_BYTES_MAX, within},
@@ -36,6 +36,9 @@ pub struct Manifest {
     /// The extension receives an event at these times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub schedules: Vec<Schedule>,
+    /// Makes the extension an app, which answers HTTP requests on every member.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub http: Option<Http>,
     /// The nodes on which it may run. Default: the leader.
     #[serde(default, skip_serializing_if = "is_default")]
     pub placement: Placement,
@@ -202,6 +205,9 @@ impl Manifest {
             series.parse::<Series>().map_err(|error| error.at("manifest: readings"))?;
         }
         schedule::check(&self.schedules).map_err(|error| error.at("manifest"))?;
+        if let Some(http) = &self.http {
+            http.check(&self.name).map_err(|error| error.at("manifest"))?;
+        }
         if let Placement::Labels(labels) = &self.placement {
             if labels.is_empty() {
                 return refuse("placement: has no label; name one, or use \"every-node\"".into());

@@ -1,16 +1,19 @@
 //! An extension's stored state: the record, written by owners, and the progress, written by the nodes that run it.
 
 use crate::{
-    Limits, Manifest, Permit,
+    Http, Limits, Manifest, Permit,
+    api::AppDataUsage,
+    http::keyvalue::layout,
     limits::MANIFEST_BYTES_MAX,
     permit::{self, GrantRequest},
     schedule::{ScheduleCursors, ZonedSchedule},
 };
 use althing_capsules::{Change, path::NODES};
+use althing_operations::shown::counted;
 use althing_protocol::{Error, Hash, Result, limits::PROGRAM_VERSIONS_MAX};
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Not};
 
 /// The upload path for components.
 pub const FOLDER: &str = "/.althing/extensions";
@@ -27,6 +30,12 @@ pub(crate) struct Version {
     pub(crate) asked: Vec<GrantRequest>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) schedules: Vec<ZonedSchedule>,
+    /// Whether it is an app without `start` and `events`. No node keeps an instance of it, or reports progress.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub(crate) only_serves: bool,
+    /// Whether it imports `wasi:keyvalue`.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub(crate) has_storage: bool,
 }
 
 impl Version {
@@ -43,18 +52,20 @@ impl Version {
         self.asked.iter().flat_map(|asked| &asked.permits)
     }
 
-    /// The changes that the owner must approve before this version replaces `old`.
-    pub(crate) fn news(&self, old: Option<&Self>) -> Vec<String> {
+    /// The changes that the owner must approve before this version becomes the active one of `record`.
+    pub(crate) fn news(&self, record: &Record) -> Vec<String> {
+        let old = record.active.as_ref();
         let was_asked = |new: &&Permit| {
             old.iter().flat_map(|old| old.permits()).any(|old| old.covers(&new.need()))
         };
         let grants = permit::words(self.permits().filter(|new| !was_asked(new)));
         let asks = grants.iter().map(|words| format!("It asks to {words}."));
-        asks.chain(self.cautions(old)).collect()
+        asks.chain(self.cautions(record)).collect()
     }
 
     /// The changes to approve other than grants.
-    pub(crate) fn cautions(&self, old: Option<&Self>) -> Vec<String> {
+    pub(crate) fn cautions(&self, record: &Record) -> Vec<String> {
+        let old = record.active.as_ref();
         let before = old.map_or_else(Limits::default, |old| old.manifest.limits);
         let limits = self.manifest.limits.beyond(before).join(", ");
         let higher = (!limits.is_empty()).then(|| format!("It asks for higher limits: {limits}."));
@@ -66,7 +77,24 @@ impl Version {
                 "It has a different publisher: {new} signed it, and {old} signed the active version."
             ));
         }
+        news.extend(self.manifest.http.iter().flat_map(|http| http.news(record.http())));
+        if self.has_storage && !old.is_some_and(|old| old.has_storage) {
+            news.push(
+                "It stores data in the realm, which owners and readers of the log can see too."
+                    .into(),
+            );
+            news.extend(record.stored.map(|stored| self.inheritance(stored)));
+        }
         news
+    }
+
+    fn inheritance(&self, stored: AppDataUsage) -> String {
+        format!(
+            "It inherits the data of an earlier app named {} ({}). To start empty, choose another name, or \
+             first call action:extension.erase.v1.",
+            self.manifest.name,
+            counted(stored.keys, "key")
+        )
     }
 }
 
@@ -90,6 +118,9 @@ pub(crate) struct Record {
     /// The keys of per-member progress. They are deleted with the extension.
     #[serde(skip)]
     pub(crate) member_keys: Vec<String>,
+    /// The data under this name when the record was read. It outlives the extension.
+    #[serde(skip)]
+    pub(crate) stored: Option<AppDataUsage>,
 }
 
 impl Record {
@@ -102,6 +133,8 @@ impl Record {
             revision: stored.modify,
             created: stored.create,
             member_keys: member_keys.map(|member| Progress::key(name, Some(member))).collect(),
+            // A damaged count must not keep the owner from disabling the app and erasing its data.
+            stored: layout::usage(view, name).ok().filter(|usage| usage.keys > 0),
             ..decode(&key, &stored.value)?
         }))
     }
@@ -124,6 +157,16 @@ impl Record {
     /// The version that should run.
     pub(crate) fn running(&self) -> Option<&Version> {
         self.active.as_ref().filter(|_| !self.is_disabled)
+    }
+
+    /// The `[http]` table of the active version.
+    pub(crate) fn http(&self) -> Option<&Http> {
+        self.active.as_ref()?.manifest.http.as_ref()
+    }
+
+    /// Whether the active version is an app without `start` and `events`.
+    pub(crate) fn only_serves(&self) -> bool {
+        self.active.as_ref().is_some_and(|active| active.only_serves)
     }
 
     fn versions(&self) -> impl Iterator<Item = &Version> {

@@ -1,7 +1,10 @@
 //! An extension as shown to users and clients. Each node derives this from its own state.
 
 use crate::{
-    Extensions, InstanceShown, Limits, Manifest, Permit, Placement, instances, missing,
+    Extensions, Http, InstanceShown, Limits, Manifest, Permit, Placement,
+    api::AppDataUsage,
+    http::visitors,
+    instances, missing,
     permit::{GrantRequest, words},
     record::{Record, Version},
     schedule::ZonedSchedule,
@@ -42,7 +45,7 @@ pub struct Extension {
     pub staged: Option<VersionShown>,
     /// What the owner must approve before the staged version can run, one sentence each.
     pub waits_for: Vec<String>,
-    /// The sentences of `waits_for` that are about limits or the publisher, and not about grants.
+    /// The sentences of `waits_for` that are about limits, the publisher, visitors, webhooks or storage, and not about grants.
     pub cautions: Vec<String>,
     /// Versions available for rollback, most recently active first.
     pub earlier: Vec<VersionShown>,
@@ -50,6 +53,12 @@ pub struct Extension {
     pub settings: BTreeMap<String, String>,
     /// Grants held directly by the extension's key. Grants for `any` and for roles also apply, but are not listed.
     pub grants: Vec<Granted>,
+    /// The subjects that hold a grant to open this app. Owners need none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub visitors: Vec<String>,
+    /// What it has stored through `wasi:keyvalue`, if anything. Removing the extension keeps this data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stored: Option<AppDataUsage>,
 }
 
 /// The state of an extension.
@@ -92,6 +101,9 @@ pub struct VersionShown {
     /// A description of each schedule.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub schedules: Vec<String>,
+    /// Present if it is an app.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub http: Option<Http>,
     /// The nodes on which it may run.
     #[serde(default)]
     pub placement: Placement,
@@ -171,7 +183,11 @@ impl Extension {
         let active = record.active.as_ref();
         let staged = record.staged.as_ref();
         let missing = record.running().map(|version| missing::find(view, &version.manifest));
+        let (_, now_us) = node.realm.grants()?;
+        let visits = visitors::grants_for(grants, &name).filter(|grant| grant.is_live(now_us));
         Ok(Self {
+            visitors: visits.map(|grant| grant.subject.clone()).collect(),
+            stored: record.stored,
             name,
             key: key.to_string(),
             state,
@@ -182,8 +198,8 @@ impl Extension {
             missing: missing.transpose()?.unwrap_or_default(),
             active: active.map(shown),
             staged: staged.map(shown),
-            waits_for: staged.map(|staged| staged.news(active)).unwrap_or_default(),
-            cautions: staged.map(|staged| staged.cautions(active)).unwrap_or_default(),
+            waits_for: staged.map(|staged| staged.news(&record)).unwrap_or_default(),
+            cautions: staged.map(|staged| staged.cautions(&record)).unwrap_or_default(),
             earlier: record.earlier.iter().map(shown).collect(),
             settings: record.settings(),
             grants: grants_of(grants, &key).map(|(_, it)| granted(Permit::of(it))).collect(),
@@ -200,13 +216,14 @@ impl VersionShown {
             granted: permits.iter().all(|permit| may(&permit.need())),
             grants: permits.into_iter().collect(),
         };
-        let Version { manifest, image, publisher, asked, schedules } = kept.clone();
+        let Version { manifest, image, publisher, asked, schedules, .. } = kept.clone();
         let Manifest {
             version,
             description,
             events,
             topics,
             readings,
+            http,
             placement,
             single,
             limits,
@@ -223,6 +240,7 @@ impl VersionShown {
             topics,
             readings,
             schedules: schedules.iter().map(ZonedSchedule::words).collect(),
+            http,
             placement,
             single,
             limits,

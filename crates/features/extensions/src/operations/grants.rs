@@ -147,7 +147,7 @@ impl Extensions {
     }
 }
 
-async fn submit(context: &Context, instructions: &[v1::Instruction]) -> Result<()> {
+pub(super) async fn submit(context: &Context, instructions: &[v1::Instruction]) -> Result<()> {
     for batch in instructions.chunks(BATCH_PAYLOADS_MAX) {
         let outcomes = context.authority.submit(&context.caller, batch.to_vec()).await?;
         outcomes.into_iter().try_for_each(|outcome| outcome.into_output().map(drop))?;

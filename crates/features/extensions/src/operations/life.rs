@@ -25,10 +25,10 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
         extensions.action(api::EXTENSION_ACTIVATE, "Runs the staged version. If it does not start, the active version stays.", notes(), activate),
         extensions.action(api::EXTENSION_RELOAD, "Replaces the instance, optionally with new settings. If that fails, the old instance stays.", notes(), reload),
-        extensions.action(api::EXTENSION_ROLLBACK, "Runs an earlier version. The grants stay as they are.", notes(), rollback),
+        extensions.action(api::EXTENSION_ROLLBACK, "Runs an earlier version. Its grants stay as they are; an app gets that version's visitors.", notes(), rollback),
         extensions.action(api::EXTENSION_DISABLE, "Stops an extension. Its events wait in the log.", notes(), |owner, named| switch(owner, named, true)),
         extensions.action(api::EXTENSION_ENABLE, "Lets a disabled extension run again.", notes(), |owner, named| switch(owner, named, false)),
-        extensions.action(api::EXTENSION_REMOVE, "Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay.", notes(), remove),
+        extensions.action(api::EXTENSION_REMOVE, "Deletes a disabled extension, with its versions, grants, visitors, subscriptions and own credentials, and cancels its open jobs. Its entries, sidecars and stored data stay.", notes(), remove),
     ]
 }
 
@@ -48,10 +48,11 @@ impl Edit {
     /// Writes the record, and waits until a node has drained, swapped and cleaned up.
     async fn begin_run(&self, new: Record) -> Result<Extension> {
         let mut applied = self.extensions.realm().applied();
-        self.write(&new).await?;
+        self.write_with_access(&new).await?;
         let shown = self.show().await?;
-        // No member runs it or can run it, so none will report.
-        if shown.instances.is_empty() && shown.state != crate::State::Starting {
+        // Without an instance to swap, no member will report.
+        let runs_nowhere = shown.instances.is_empty() && shown.state != crate::State::Starting;
+        if runs_nowhere || new.only_serves() {
             return Ok(shown);
         }
         let swapped = async {
@@ -122,7 +123,7 @@ async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
     let staged = staged.ok_or_else(|| {
         Error::conflict(format!("extension {name}: that version is not staged; install it again"))
     })?;
-    let news = staged.news(edit.old.active.as_ref()).join(" ");
+    let news = staged.news(&edit.old).join(" ");
     if accept.is_none() && !news.is_empty() {
         return Err(Error::conflict(format!(
             "extension {name}: the new version is waiting for `althing extension grant {name}`. {news}"
@@ -205,5 +206,5 @@ async fn remove(owner: Owner, NameInput { name }: NameInput) -> Result<Nothing> 
     edit.extensions.cancel_jobs(&edit.context, &name).await?;
     credentials::remove_of(&edit.extensions.capsules, &name).await?;
     // Delete the record last, so that the owner can repeat the command if a step fails.
-    edit.write(&Record::default()).await.map(|()| Nothing {})
+    edit.write_with_access(&Record::default()).await.map(|()| Nothing {})
 }

@@ -1,6 +1,6 @@
 //! Queries about extensions.
 
-use crate::{Audit, Extension, Extensions, Logs, api, peer_service::Question};
+use crate::{Extension, Extensions, api};
 use althing_operations::{Operation, RequiredGrant, with};
 use althing_protocol::SYS;
 use schemars::JsonSchema;
@@ -25,7 +25,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "Returns the last calls of an extension, from the journal of the node that runs it.",
             RequiredGrant::new(SYS, "log_read"),
             with(extensions, |this, _, InstanceInput { name, member }| async move {
-                this.ask::<Audit>(&name, member, Question::Audit).await
+                this.audit(&name, member).await
             }),
         )
         .example(json!({"name": "receipts"})),
@@ -34,7 +34,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "Returns the last lines that an extension logged on the node that runs it.",
             RequiredGrant::new(SYS, "log_read"),
             with(extensions, |this, _, InstanceInput { name, member }| async move {
-                this.ask::<Logs>(&name, member, Question::Logs).await
+                this.logs(&name, member).await
             }),
         )
         .example(json!({"name": "receipts"})),
@@ -55,7 +55,7 @@ pub struct ListInput {
 pub struct InstanceInput {
     /// The name of the extension.
     pub name: String,
-    /// The id of the member to ask. Default: a member that runs the extension, this node first.
+    /// The id of the member to ask. Default: a member that runs the extension, this node first. For an app, all members.
     pub member: Option<u64>,
 }
 

@@ -1,5 +1,7 @@
 //! The operations on extensions and events. Only an owner of the realm changes an extension.
 
+mod app_access;
+pub(crate) mod app_data;
 pub(crate) mod events;
 pub(crate) mod grants;
 pub(crate) mod life;
@@ -21,6 +23,7 @@ pub(crate) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         stage::operations,
         life::operations,
         grants::operations,
+        app_data::operations,
         events::operations,
     ];
     files.into_iter().flat_map(|operations| operations(extensions)).collect()

@@ -3,6 +3,7 @@
 use super::{NameInput, Owner};
 use crate::{
     Extension, Extensions, Manifest, api,
+    http::visitors,
     letter::Interests,
     limits::EXTENSIONS_MAX,
     permit::{self, GrantRequest},
@@ -20,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// Every binary that supports this semantics number can run extensions that act on the house.
+/// Every binary that supports this semantics number can run apps, and extensions that act on the house.
 const HOUSE_SEMANTICS: u32 = 3;
 
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
@@ -87,17 +88,26 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
     }
     let asked = permit::resolve(&manifest, extensions.running_node()?.registry())?;
     check_members_can_run(&extensions, &manifest, &asked).await?;
+    check_visitors(&extensions, &manifest).await?;
     let schedules = manifest.schedules.clone().into_iter();
     let schedules = blocking(move || schedules.map(ZonedSchedule::resolve).collect()).await?;
     let turn = extensions.turn_to_compile().await?;
     let bytes = collect("component", capsules.received_bytes(&received), IMAGE_BYTES_MAX).await?;
     let (image, bytes) = blocking(move || Ok((Hash::of(&bytes), bytes))).await?;
     let publisher = signature.map(|signature| signature.verify(&manifest, &image)).transpose()?;
-    extensions.compile(turn, &manifest, bytes).await?;
+    let (compiled, _) = extensions.compile(turn, &manifest, bytes).await?;
 
     let name = manifest.name.clone();
     let old = extensions.inspect(Freshness::Linearizable, &name, old_or_new).await?;
-    let version = Version { manifest, image: image.to_string(), publisher, asked, schedules };
+    let version = Version {
+        manifest,
+        image: image.to_string(),
+        publisher,
+        asked,
+        schedules,
+        only_serves: compiled.only_serves(),
+        has_storage: compiled.has_storage(),
+    };
     let component = capsules.keep(&received, &version.component_path())?;
     let record = Record { staged: Some(version), ..old.clone() };
     capsules.commit(&context, record.replacing(&old, &name).and(component)).await?;
@@ -110,7 +120,8 @@ async fn check_members_can_run(
     manifest: &Manifest,
     asked: &[GrantRequest],
 ) -> Result<()> {
-    let needs_upgrade = !manifest.schedules.is_empty()
+    let needs_upgrade = manifest.http.is_some()
+        || !manifest.schedules.is_empty()
         || !manifest.readings.is_empty()
         || Interests::of(manifest).has_programs()
         || asked.iter().flat_map(|request| &request.permits).any(permit::acts_on_house);
@@ -133,9 +144,23 @@ async fn check_members_can_run(
     };
     Err(Error::conflict(format!(
         "extension {}: member {} {finding} an older release, whose extensions have no schedules, readings, \
-         contract events, notices, MQTT or devices; {remedy} it first",
+         contract events, web requests, notices, MQTT or devices; {remedy} it first",
         manifest.name, member.id
     )))
+}
+
+/// Fails if the manifest lists a key that activation would not give a grant.
+async fn check_visitors(extensions: &Extensions, manifest: &Manifest) -> Result<()> {
+    let Some(http) = &manifest.http else { return Ok(()) };
+    // The token may have just been created on another member.
+    extensions.realm().view(Freshness::Linearizable).await?;
+    let (table, now_us) = extensions.realm().grants()?;
+    match http.visitors.iter().find(|it| visitors::expiry_us(&table, it, now_us).is_none()) {
+        Some(subject) => Err(Error::invalid(format!(
+            "manifest: http.visitors: {subject} is not a person's valid token; remove it, or name a role"
+        ))),
+        None => Ok(()),
+    }
 }
 
 fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {

@@ -1,0 +1,179 @@
+//! Turns an app's writes into one transaction, which takes effect only if nothing that it read has changed.
+
+use super::{STORED_BYTES_MAX, STORED_KEYS_MAX, layout};
+use crate::{api::AppDataUsage, record::encode};
+use althing_context::Transaction;
+use althing_protocol::{
+    Error, Result,
+    limits::{INSTRUCTION_BYTES_MAX, TXN_OPS_MAX},
+};
+use althing_realm::{View, kv};
+use serde::{Deserialize, Serialize};
+
+/// One operation of each transaction updates the usage.
+const WRITES_MAX: usize = TXN_OPS_MAX - 1;
+/// Leaves room for the usage, the counters and the encoding.
+const BYTES_MAX: usize = INSTRUCTION_BYTES_MAX - (64 << 10);
+
+/// A change to one item.
+#[derive(Serialize, Deserialize)]
+pub(super) struct ItemWrite {
+    pub(super) realm_key: String,
+    pub(super) change: ItemChange,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum ItemChange {
+    /// Holds the value as it is stored.
+    Set(#[serde(with = "base64")] Vec<u8>),
+    Delete,
+    Increment(u64),
+}
+
+/// The result of some writes: the new count, if the last one was an increment.
+pub(super) type Count = Option<u64>;
+
+/// How much of a transaction is taken.
+#[derive(Default)]
+pub(super) struct BatchSize {
+    writes: usize,
+    bytes: usize,
+}
+
+impl BatchSize {
+    /// Counts `write`, and returns whether everything so far fits.
+    pub(super) fn add(&mut self, write: &ItemWrite) -> bool {
+        self.writes += 1;
+        // The key is in a condition too.
+        self.bytes += 2 * write.realm_key.len();
+        if let ItemChange::Set(value) = &write.change {
+            self.bytes += value.len();
+        }
+        self.writes <= WRITES_MAX && self.bytes <= BYTES_MAX
+    }
+}
+
+/// A transaction under construction. Its methods block.
+pub(super) struct Batch<'a> {
+    view: &'a View,
+    usage_key: String,
+    usage: AppDataUsage,
+    transaction: Transaction,
+}
+
+impl<'a> Batch<'a> {
+    pub(super) fn new(view: &'a View, app: &str) -> Result<Self> {
+        let usage_key = layout::usage_key(app);
+        let revision = kv::revision(view, &usage_key)?;
+        let transaction = Transaction::default().expect(&usage_key, Some(revision));
+        Ok(Self { view, usage_key, usage: layout::usage(view, app)?, transaction })
+    }
+
+    /// Adds `writes` up to the first one that is refused.
+    pub(super) fn add(&mut self, writes: &[ItemWrite]) -> Result<Count> {
+        writes.iter().try_fold(None, |_, write| self.add_one(write))
+    }
+
+    fn add_one(&mut self, ItemWrite { realm_key, change }: &ItemWrite) -> Result<Count> {
+        let old = self.read(realm_key)?;
+        let (new, count) = match change {
+            ItemChange::Set(value) => (Some(value.clone()), None),
+            ItemChange::Delete => (None, None),
+            ItemChange::Increment(delta) => {
+                let count = incremented(old.as_deref().map(layout::unpack).transpose()?, *delta)?;
+                (Some(layout::pack(count.to_string().as_bytes())?), Some(count))
+            }
+        };
+        let size = |value: &Vec<u8>| (realm_key.len() + value.len()) as u64;
+        self.usage = replacing(self.usage, old.as_ref().map(size), new.as_ref().map(size))?;
+        self.transaction.writes.insert(realm_key.clone(), new);
+        Ok(count)
+    }
+
+    fn read(&mut self, realm_key: &str) -> Result<Option<Vec<u8>>> {
+        if let Some(written) = self.transaction.writes.get(realm_key) {
+            return Ok(written.clone());
+        }
+        let stored = kv::get(self.view, realm_key)?;
+        let revision = stored.as_ref().map_or(0, |stored| stored.modify);
+        self.transaction.expected.insert((realm_key.to_owned(), revision));
+        Ok(stored.map(|stored| stored.value))
+    }
+
+    /// Returns `None` if every write was refused.
+    pub(super) fn finish(self) -> Option<Transaction> {
+        if self.transaction.writes.is_empty() {
+            return None;
+        }
+        Some(match self.usage.keys {
+            0 => self.transaction.delete(&self.usage_key),
+            _ => self.transaction.put(&self.usage_key, encode(&self.usage)),
+        })
+    }
+}
+
+/// The draft does not say how a counter is stored. Like wasmtime, we use decimal text.
+fn incremented(value: Option<&[u8]>, delta: u64) -> Result<u64> {
+    let number = |value: &[u8]| str::from_utf8(value).ok()?.parse::<u64>().ok();
+    let count = value.map_or(Some(0), number).ok_or_else(|| {
+        Error::invalid(
+            "the value to increment is not a decimal number; set it to one, or delete it",
+        )
+    })?;
+    count.checked_add(delta).ok_or_else(|| {
+        Error::invalid("the counter would not fit into 64 bits; add less, or reset it")
+    })
+}
+
+/// The usage after an item of size `old` gets size `new`. `None` stands for an absent item.
+fn replacing(before: AppDataUsage, old: Option<u64>, new: Option<u64>) -> Result<AppDataUsage> {
+    let after = AppDataUsage {
+        keys: before.keys.saturating_sub(old.is_some().into()) + u64::from(new.is_some()),
+        bytes: before.bytes.saturating_sub(old.unwrap_or(0)) + new.unwrap_or(0),
+    };
+    if new > old && (after.keys > STORED_KEYS_MAX || after.bytes > STORED_BYTES_MAX) {
+        return Err(Error::exhausted(format!(
+            "the app's storage is full, since it holds at most {STORED_KEYS_MAX} keys and {} MiB; delete some keys",
+            STORED_BYTES_MAX >> 20
+        )));
+    }
+    Ok(after)
+}
+
+mod base64 {
+    use althing_operations::text::{decode_base64, encode_base64};
+    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+
+    pub(super) fn serialize<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(&encode_base64(bytes))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<u8>, D::Error> {
+        decode_base64("value", &String::deserialize(from)?).map_err(D::Error::custom)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn counters_are_decimal_and_never_wrap() {
+        assert_eq!(incremented(None, 3), Ok(3));
+        assert_eq!(incremented(Some("39".as_bytes()), 3), Ok(42));
+        for value in ["", "-1", "milk", &u64::MAX.to_string()] {
+            assert!(incremented(Some(value.as_bytes()), 1).is_err(), "{value}");
+        }
+    }
+
+    #[test]
+    fn a_full_store_refuses_only_growth() {
+        let many = AppDataUsage { keys: STORED_KEYS_MAX, bytes: 100 };
+        assert!(replacing(many, None, Some(1)).is_err());
+        assert_eq!(replacing(many, Some(1), Some(2)), Ok(AppDataUsage { bytes: 101, ..many }));
+        let large = AppDataUsage { keys: 1, bytes: STORED_BYTES_MAX };
+        assert!(replacing(large, Some(1), Some(2)).is_err());
+        assert_eq!(replacing(large, Some(2), Some(2)), Ok(large));
+        assert_eq!(replacing(large, Some(STORED_BYTES_MAX), None), Ok(AppDataUsage::default()));
+    }
+}

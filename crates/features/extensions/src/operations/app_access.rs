@@ -1,0 +1,67 @@
+//! Keeps an app's visitors, and the privacy of its data, in step with its record.
+
+use super::{Edit, grants::submit};
+use crate::{
+    http::{
+        keyvalue::layout,
+        visitors::{Rights, VisitorChange},
+    },
+    record::Record,
+};
+use althing_operations::Freshness;
+use althing_protocol::{Kind, Result, sys};
+
+impl Edit {
+    /// Replaces the record. The grants change first, so that repeating an interrupted action completes it.
+    pub(super) async fn write_with_access(&self, new: &Record) -> Result<()> {
+        if new.running().is_some_and(|version| version.has_storage) {
+            self.reserve_data().await?;
+        }
+        let old_http = self.old.http();
+        let new_http = new.http();
+        if old_http == new_http {
+            return self.write(new).await;
+        }
+        let change = self
+            .with_rights(|it| VisitorChange::between(&self.name, old_http, new_http, it))
+            .await?;
+        let refusal = match self.change_visitors(&change).await {
+            Ok(()) => match self.write(new).await {
+                // After `unavailable`, the write may still succeed.
+                Err(error) if error.kind != Kind::Unavailable => error,
+                written => return written,
+            },
+            Err(error) => error,
+        };
+        // A concurrent action may have made the same change, and then relies on these grants.
+        let read = |_: &_, view: &_, name: &_| Record::get(view, name);
+        let current = self.extensions.inspect(Freshness::Linearizable, &self.name, read).await?;
+        if current.as_ref().and_then(Record::http) != new_http {
+            self.change_visitors(&change.reversed()).await?;
+        }
+        Err(refusal)
+    }
+
+    async fn change_visitors(&self, change: &VisitorChange) -> Result<()> {
+        let instructions = self.with_rights(|rights| change.instructions(rights)).await?;
+        submit(&self.context, &instructions).await
+    }
+
+    /// The reservation stays when the app is removed, like its data.
+    async fn reserve_data(&self) -> Result<()> {
+        let reservation = layout::reservation();
+        if self.with_rights(|rights| rights.has(&reservation)).await? {
+            return Ok(());
+        }
+        submit(&self.context, &[sys::grant(&reservation)]).await
+    }
+
+    async fn with_rights<T>(&self, read: impl FnOnce(&Rights<'_>) -> T) -> Result<T> {
+        let capsules = &self.extensions.capsules;
+        let grants = capsules
+            .inspect(Freshness::Linearizable, |it, view| it.realm().grant_list(view))
+            .await?;
+        let (table, now_us) = capsules.realm().grants()?;
+        Ok(read(&Rights { grants: &grants, table: &table, now_us }))
+    }
+}

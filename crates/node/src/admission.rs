@@ -25,6 +25,8 @@ pub(crate) struct Admission {
     subjects: Vec<(String, RateLimit)>,
     pub(crate) requests: Permits,
     pub(crate) streams: Permits,
+    /// Waiting extensions have their own pool, or the visitors of apps could take all streams from the page.
+    pub(crate) extension_streams: Permits,
     /// Worker polls have their own pool, so waiting polls never block other requests.
     pub(crate) polls: Permits,
 }
@@ -45,6 +47,7 @@ impl Admission {
             rate: RateLimit::new(at_least_one(limits.rate_per_second), at_least_one(limits.burst)),
             requests: Permits::new(limits.requests_max, RETRY_AFTER_MS, requests),
             streams: Permits::new(limits.streams_max, STREAM_RETRY_AFTER_MS, streams),
+            extension_streams: Permits::new(limits.streams_max, STREAM_RETRY_AFTER_MS, streams),
             polls: Permits::new(POLLS_MAX, STREAM_RETRY_AFTER_MS, polls),
         }
     }

@@ -9,6 +9,7 @@ use crate::{job_types, spokes};
 use althing_address::{Address, Discovery, Listener};
 use althing_ai::Ai;
 use althing_alarms::Alarms;
+use althing_apps::{Apps, Site};
 use althing_backup::{Backups, schedule::Schedule};
 use althing_capsules::{Capsules, Supplier};
 use althing_context::Features;
@@ -35,6 +36,7 @@ pub(crate) struct NodeFeatures {
     pub(crate) address: Arc<Address>,
     pub(crate) downloads: Arc<Downloads>,
     pub(crate) extensions: Arc<Extensions>,
+    pub(crate) apps: Arc<Apps>,
     pub(crate) workers: Arc<Workers>,
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
@@ -55,6 +57,7 @@ impl NodeFeatures {
         secret: SecretKey,
         supplier: Arc<Supplier>,
         listener: Option<Listener>,
+        site: Site,
         catalog: Option<Catalog>,
     ) -> Result<Self> {
         let Config { dir, settings, .. } = config;
@@ -95,6 +98,7 @@ impl NodeFeatures {
             let lease_ttl = settings.timings.extension_lease();
             Extensions::new(node, &capsules, dir.join("extensions"), lease_ttl)
         });
+        let apps = all.add(|node| Apps::new(node, &capsules, &address, &extensions, site));
         let schedule = all.try_add(|node| {
             let reserve_bytes = settings.data.disk_low_water_bytes.saturating_mul(2);
             let webhook = &settings.backup.heartbeat;
@@ -115,6 +119,7 @@ impl NodeFeatures {
             address,
             downloads,
             extensions,
+            apps,
             workers,
             drivers,
             spokes,

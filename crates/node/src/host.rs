@@ -24,7 +24,7 @@ use crate::visitors::{Visitors, by_name};
 use crate::watch;
 use althing_capsules::spelling::{check_keys, may_reject_keys};
 use althing_context::{ProblemReport, RunningNode};
-use althing_extensions::api::EVENTS_SUBSCRIBE;
+use althing_extensions::{api::EVENTS_SUBSCRIBE, extension_of};
 use althing_operations::{
     Authority, Caller, Context, Freshness, Operation, Registry, RequiredGrant, api::MEMBER_REMOVE,
 };
@@ -172,7 +172,10 @@ impl Host {
             let operation = resolved.clone()?;
             let (_permit, is_poll) = match name {
                 althing_operations::jobs::POLL => (self.admission.polls.take()?, true),
-                _ if name == EVENTS_SUBSCRIBE.name() => (self.admission.streams.take()?, true),
+                _ if name == EVENTS_SUBSCRIBE.name() => match extension_of(&self.realm, caller)? {
+                    Some(_) => (self.admission.extension_streams.take()?, true),
+                    None => (self.admission.streams.take()?, true),
+                },
                 _ => (self.admission.requests.take()?, false),
             };
             self.rate(caller, &caller.key, 1)?;

@@ -15,6 +15,7 @@ use crate::server::{
     waiting::{self, StartupService},
 };
 use crate::worker::{self, Working};
+use althing_apps::{ConfiguredName, Site};
 use althing_capsules::{Outside, Supplier};
 use althing_client::Keystore;
 use althing_context::RunningNode;
@@ -127,8 +128,9 @@ impl Node {
             Supplier::open(&opening, secret.clone(), &settings.for_capsules(&dir)?, outside);
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
         let on_network = reach.listener(&settings, address, s3_address);
+        let site = site(&settings, &reach, address);
         let features =
-            NodeFeatures::new(&config, &realm, secret, supplier, on_network, catalog).await?;
+            NodeFeatures::new(&config, &realm, secret, supplier, on_network, site, catalog).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
         let host = Host::new(realm, callers, settings, features, (key, reach), observer, more)?;
         write_address(&dir, address)?;
@@ -307,12 +309,32 @@ fn write_address(dir: &Path, address: SocketAddr) -> Result<()> {
 
 /// Returns a listener's URL for local clients, which may use plain HTTP on any of its addresses.
 fn url_here(address: SocketAddr) -> String {
+    format!("http://{}", address_here(address))
+}
+
+fn address_here(address: SocketAddr) -> SocketAddr {
     let here = match address.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
         IpAddr::V6(ip) if ip.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
         ip => ip,
     };
-    format!("http://{}", SocketAddr::new(here, address.port()))
+    SocketAddr::new(here, address.port())
+}
+
+/// Describes the node that listens at `address`, for the addresses of apps.
+fn site(settings: &config::Settings, reach: &Reach, address: SocketAddr) -> Site {
+    let names = settings.http.names.0.iter().filter(|name| name.host.parse::<IpAddr>().is_err());
+    let outer_port = settings.node.address.0.as_ref().and_then(|outer| outer.port);
+    Site {
+        local: address_here(address),
+        outer_port: outer_port.unwrap_or(address.port()),
+        is_on_network: reach.is_on_network(),
+        has_own_certificate: !settings.http.certificate.as_os_str().is_empty(),
+        names: reach.names.clone(),
+        configured: names
+            .map(|name| ConfiguredName { host: name.host.clone(), port: name.port })
+            .collect(),
+    }
 }
 
 /// Builds the realm options for the node in `dir`. `https` is its address for remote clients.

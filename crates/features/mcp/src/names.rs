@@ -6,6 +6,9 @@ use std::{
     sync::Arc,
 };
 
+/// An assistant must not choose its own tools, or create URLs that give any holder access to files or apps.
+const WITHHELD: [&str; 5] = ["mcp_", "download_", "app_open", "app_sign_out", "hook_create"];
+
 /// Maps tool names to operations.
 pub(crate) type Catalog<'a> = BTreeMap<String, &'a Descriptor>;
 
@@ -18,8 +21,7 @@ pub(crate) fn catalog(operations: &[Arc<Descriptor>]) -> Catalog<'_> {
         name if !is_action(&operation) && actions.contains(&name) => (name + "_read", operation),
         name => (name, operation),
     });
-    // An assistant must not choose its own tools, or create download URLs that give any holder access to files.
-    named.filter(|(name, _)| !name.starts_with("mcp_") && !name.starts_with("download_")).collect()
+    named.filter(|(name, _)| !WITHHELD.iter().any(|start| name.starts_with(start))).collect()
 }
 
 /// Returns the base tool name. Versions after v1 keep their suffix, as in `kv_get_v2`.

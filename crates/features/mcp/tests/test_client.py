@@ -121,7 +121,8 @@ class Assistant(unittest.IsolatedAsyncioTestCase):
         operations = [one["name"] for one in althing("ops", "list")["operations"]]
         async with over_http(DATA / "callers/local.token") as client:
             offered = await tools(client)
-            withheld = [one for one in operations if ":mcp." in one or ":download." in one]
+            parts = (":mcp.", ":download.", ":app.open.", ":app.sign_out.", ":hook.create.")
+            withheld = [one for one in operations if any(part in one for part in parts)]
             self.assertEqual(len(offered), len(operations) - len(withheld))
             for name, tool in offered.items():
                 self.assertRegex(name, r"^[a-z0-9_]{1,64}$")

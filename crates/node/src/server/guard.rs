@@ -3,6 +3,8 @@
 //! Any web page can send requests to this node. Three checks block them: the token, the `Origin` header, and the `Host`
 //! header (against DNS rebinding).
 
+use super::app_connections::Slot;
+use super::apps::Destination;
 use super::refusal::Refusal;
 use super::{board, cross_origin, identity, own_pages, page, proxy, push};
 use crate::host::Host;
@@ -14,10 +16,11 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
+use futures::FutureExt as _;
 use std::sync::Arc;
 
 /// Paths that need no token: liveness, readiness, and proof of the node's identity. The only others are page files,
-/// ticket addresses and a hub's `/push`.
+/// ticket addresses, webhooks and a hub's `/push`.
 const OPEN_PATHS: [&str; 5] =
     ["/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE, identity::AUTHORITY];
 const GRPC: &str = "application/grpc";
@@ -39,6 +42,12 @@ pub(super) async fn watch(
         return Refusal::from(Error::internal("request: its connection is unknown"))
             .into_response();
     };
+    if let Some(destination) = Destination::of(&host, &request, &way) {
+        return destination.serve(host, way, request).boxed().await;
+    }
+    if let Some(slot) = request.extensions().get::<Arc<Slot>>() {
+        slot.keep_open();
+    }
     let is_grpc = request
         .headers()
         .get(header::CONTENT_TYPE)
@@ -79,10 +88,8 @@ fn admit(
         check_origin(request.headers(), &host.reach, way)?;
         return Ok(Admission::Enters(None));
     }
-    let authority = request.uri().authority().map(|authority| authority.as_str());
-    // Only a node that listens on the network tracks the realm's host names.
-    let names = host.reach.is_on_network().then_some(&directory.names);
-    check_host(request.headers(), authority, (&host.reach, names), way)?;
+    check_is_for_node(host, directory, request, way)?;
+    let names = realm_names(host, directory);
     let way = &proxy::visitor(request, *way)?;
     if let Some(address) = encrypted_address(request, names, way) {
         return Ok(Admission::Answered(Redirect::temporary(&address).into_response()));
@@ -109,6 +116,22 @@ fn admit(
     let refused = || Refusal::with_status(unknown_token(token), StatusCode::UNAUTHORIZED);
     let caller = token.and_then(|token| host.authenticate(token)).ok_or_else(refused)?;
     Ok(Admission::Enters(Some(caller)))
+}
+
+/// Checks that the request names this node or the realm as its host.
+pub(super) fn check_is_for_node(
+    host: &Host,
+    directory: &Directory,
+    request: &Request,
+    way: &ConnectionInfo,
+) -> Result<()> {
+    let authority = request.uri().authority().map(|authority| authority.as_str());
+    check_host(request.headers(), authority, (&host.reach, realm_names(host, directory)), way)
+}
+
+/// Only a node that listens on the network tracks the realm's host names.
+fn realm_names<'a>(host: &Host, directory: &'a Directory) -> Option<&'a Names> {
+    host.reach.is_on_network().then_some(&directory.names)
 }
 
 /// Returns the HTTPS redirect target for a browser visit over plain HTTP. Other clients, and requests with a token, get
@@ -294,6 +317,13 @@ mod tests {
             ["null", "https://localhost:1", "http://localhost:8080", "http://evil.example"]
         {
             assert!(!check(foreign, false) && !check(foreign, true), "{foreign}");
+        }
+        for app in [
+            "http://shop.localhost:3000",
+            "https://shop-home.local:3000",
+            "https://shop.pi.example.org",
+        ] {
+            assert!(!check(app, false) && !check(app, true), "{app}");
         }
         assert!(
             !check("http://pi.lan:3000", true),

@@ -1,7 +1,9 @@
 //! The listener: accepts, limits and closes connections.
 
 mod admitted;
+mod app_connections;
 mod apple_profile;
+mod apps;
 pub(crate) mod board;
 mod capsules;
 mod connection;
@@ -30,6 +32,7 @@ mod watch;
 
 use crate::host::Host;
 use althing_operations::task::spawn;
+use app_connections::{AppConnections, Slot};
 use axum::Router;
 use axum::http::Request;
 use axum::middleware::from_fn_with_state;
@@ -70,6 +73,7 @@ pub(crate) async fn run(listener: TcpListener, s3: Option<TcpListener>, host: Ar
 async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
     let settings = &host.settings.http;
     let room = Arc::new(Semaphore::new(settings.connections_max));
+    let of_apps = AppConnections::new(settings.connections_max);
     let graceful = GracefulShutdown::new();
     let mut connections = JoinSet::new();
     loop {
@@ -83,9 +87,13 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
                 let host = Arc::clone(host);
                 let router = router.clone();
                 let watcher = graceful.watcher();
+                let slot = of_apps.slot();
                 connections.spawn(async move {
                     host.metrics.connections.inc();
-                    serve(&host, router, stream, watcher).await;
+                    tokio::select! {
+                        () = serve(&host, router, stream, watcher, Arc::clone(&slot)) => {}
+                        () = slot.turned_away() => {}
+                    }
                     host.metrics.connections.dec();
                     drop(place);
                 });
@@ -144,7 +152,7 @@ fn refuse(mut stream: TcpStream) {
 
 /// Serves one connection, closing it if the first request does not arrive in time. The builder's own timeout starts
 /// only after the HTTP version is detected.
-async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher) {
+async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher, slot: Arc<Slot>) {
     let _ = stream.set_nodelay(true);
     let head_timeout = Duration::from_millis(host.settings.http.head_timeout_ms);
     let until = Instant::now() + head_timeout;
@@ -161,6 +169,7 @@ async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher)
         noted.store(true, Ordering::Relaxed);
         // Pass the connection details to the authentication middleware.
         request.extensions_mut().insert(way);
+        request.extensions_mut().insert(Arc::clone(&slot));
         if request.uri().path() == identity::IDENTITY {
             request.extensions_mut().insert(identity::Shown(shown.clone()));
         }

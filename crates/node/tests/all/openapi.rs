@@ -108,9 +108,13 @@ async fn every_path_of_the_document_is_served() {
     let test = TestNode::start().await;
     let document = test.get("/v1/openapi.json").await.json();
     for path in document["paths"].as_object().unwrap().keys() {
-        // No route supports PATCH, so existing paths return 405 without side effects, and missing ones 404.
+        // Only webhooks take PATCH, so existing paths return 405 without side effects, and missing ones 404.
         let reply = test.request("PATCH", path).send().await;
-        assert_eq!(reply.status, 405, "{path}: {reply:?}");
+        if path.starts_with("/hooks/") {
+            assert!(reply.message().contains("no webhook"), "{reply:?}");
+        } else {
+            assert_eq!(reply.status, 405, "{path}: {reply:?}");
+        }
     }
 }
 

@@ -14,7 +14,7 @@ pub(super) fn methods() -> Value {
     })
 }
 
-fn part(name: &str, about: &str) -> Value {
+pub(super) fn part(name: &str, about: &str) -> Value {
     json!({ "name": name, "in": "path", "required": true, "description": about, "schema": text() })
 }
 

@@ -1,6 +1,6 @@
 //! The endpoints that are not operations.
 
-use super::{Object, capsules, downloads, refusals, schemas, shared};
+use super::{Object, capsules, downloads, hooks, refusals, schemas, shared};
 use crate::server::http::{CallRequest, SubmitRequest};
 use crate::server::identity::{AUTHORITY, CERTIFICATE, IDENTITY};
 use althing_operations::input_schema;
@@ -18,6 +18,7 @@ pub(super) fn paths() -> Object {
         (AUTHORITY, json!({ "get": authority() })),
         ("/v1/capsules/{path}", capsules::methods()),
         ("/v1/downloads/{ticket}/{name}", downloads::methods()),
+        ("/hooks/{app}/{secret}/{path}", hooks::methods()),
         ("/v1/log", json!({ "get": log() })),
         ("/v1/events", json!({ "get": events() })),
         ("/v1/watch", json!({ "get": watch() })),

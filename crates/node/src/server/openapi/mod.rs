@@ -6,6 +6,7 @@
 mod capsules;
 mod downloads;
 mod endpoints;
+mod hooks;
 mod operations;
 mod refusals;
 mod schemas;
@@ -49,6 +50,7 @@ fn document(registry: &Registry) -> Value {
             { "name": "any", "description": "Operations by name, and instructions that their author signed." },
             { "name": "bytes", "description": "The content of capsules." },
             { "name": "stream", "description": "What happens, as it happens." },
+            { "name": "app", "description": "Requests that an app answers." },
             { "name": "node", "description": "The node itself." },
         ],
         "paths": paths,

@@ -1,0 +1,192 @@
+//! Admits visitors at an app's own host.
+
+mod cookies;
+mod isolation;
+mod pages;
+pub(crate) mod sessions;
+mod sign_in;
+
+pub use pages::error_page;
+pub(crate) use sign_in::SIGN_IN;
+
+use crate::relay::{Access, absolute_uri, relay};
+use crate::{AppHost, Apps};
+use althing_extensions::{Sender, visit_grant};
+use althing_operations::Caller;
+use althing_protocol::{Error, PublicKey, Result};
+use althing_realm::Realm;
+use axum::http::{HeaderMap, request::Parts};
+use axum::{extract::Request, response::Response};
+use cookies::SESSION;
+use futures::{FutureExt as _, future::BoxFuture};
+use sessions::Visitor;
+use std::sync::Arc;
+
+/// The node's knowledge of tokens.
+pub trait Tokens: Send + Sync {
+    /// The name under which apps know `caller`, or `None` if this node does not accept its token.
+    fn visitor_name(&self, caller: &Caller) -> Option<String>;
+}
+
+/// One request to an app's host.
+struct Visit {
+    apps: Arc<Apps>,
+    tokens: Arc<dyn Tokens>,
+    host: AppHost,
+    is_encrypted: bool,
+}
+
+struct Session {
+    cookie: String,
+    visitor: Visitor,
+}
+
+impl Apps {
+    /// Serves any request to `host`. An unencrypted one must come from this machine.
+    pub async fn visit(
+        self: &Arc<Self>,
+        tokens: Arc<dyn Tokens>,
+        host: AppHost,
+        is_encrypted: bool,
+        request: Request,
+    ) -> Response {
+        let visit = Visit { apps: Arc::clone(self), tokens, host, is_encrypted };
+        visit.serve(request).await.unwrap_or_else(|error| error_page(&error))
+    }
+}
+
+/// Whether `key` may visit `app`. A grant to `any` does not count, since it would let in the guests of shared links.
+pub(crate) fn may_visit(realm: &Realm, key: &PublicKey, app: &str) -> Result<bool> {
+    let (grants, now_us) = realm.grants_for(key)?;
+    let need = visit_grant(app);
+    let mut held = grants.live_grants(key.into(), now_us);
+    let is_invited = held.any(|(_, grant)| grant.subject != "any" && grant.covers(&need));
+    Ok(is_invited && grants.names(key, now_us) && grants.allows(key, &need, now_us))
+}
+
+impl Visit {
+    async fn serve(self, request: Request) -> Result<Response> {
+        let (mut head, body) = request.into_parts();
+        let origin = self.host.origin(self.is_encrypted).to_string();
+        isolation::check_request(&head.method, &head.headers, &origin)?;
+        if head.uri.path() == SIGN_IN {
+            return self.sign_in(&head).boxed().await;
+        }
+        let Some(session) = self.session(&head.headers).await? else {
+            return self.turn_away(&head).await;
+        };
+        let name = match self.name_of(&session.visitor) {
+            Ok(name) => name,
+            Err(error) => return Ok(self.deny(&head, &error)),
+        };
+        head.uri = absolute_uri(&origin, head.uri.path(), head.uri.query())?;
+        cookies::remove_ours(&mut head.headers);
+        let sender = Sender::Visitor { name, key: session.visitor.caller().key };
+        let extensions = Arc::clone(&self.apps.extensions);
+        let app = self.host.app.clone();
+        let access = Arc::new(VisitAccess { visit: self, session });
+        let mut response =
+            relay(&extensions, &app, sender, access, Request::from_parts(head, body)).await?;
+        isolation::confine_response(response.headers_mut());
+        Ok(response)
+    }
+
+    /// The browser's session with this installation of the app.
+    async fn session(&self, headers: &HeaderMap) -> Result<Option<Session>> {
+        let Some(cookie) = SESSION.get(headers, self.is_encrypted) else { return Ok(None) };
+        let view = self.apps.confirmed_view().await?;
+        let Some(visitor) = self.apps.sessions.visitor(view, cookie).await? else {
+            return Ok(None);
+        };
+        let app = self.apps.find(&self.host.app).await?;
+        let is_for_app = visitor.app == app.name && visitor.installation == app.installation;
+        Ok(is_for_app.then(|| Session { cookie: cookie.to_owned(), visitor }))
+    }
+
+    /// Checks the visitor's token and grant, and returns their name.
+    fn name_of(&self, visitor: &Visitor) -> Result<String> {
+        let caller = visitor.caller();
+        let name = self.tokens.visitor_name(&caller).ok_or_else(|| {
+            Error::denied(
+                "your token was revoked, has expired, or is only for another machine; ask an owner for a new one",
+            )
+        })?;
+        if !may_visit(&self.apps.node.realm, &caller.key, &visitor.app)? {
+            return Err(not_invited(&visitor.app));
+        }
+        Ok(name)
+    }
+
+    /// Answers a request that has no session.
+    async fn turn_away(&self, request: &Parts) -> Result<Response> {
+        self.apps.confirmed_view().await?;
+        self.apps.find(&self.host.app).await?;
+        if !isolation::is_navigation(&request.method, &request.headers) {
+            return Ok(pages::not_signed_in());
+        }
+        let path = request.uri.path_and_query().map_or("/", |path| path.as_str());
+        Ok(self.send_to_page(&request.headers, path))
+    }
+
+    /// Once the person has seen the reason, the cookie goes, so that they can sign in with a new token.
+    fn deny(&self, request: &Parts, error: &Error) -> Response {
+        let mut response = error_page(error);
+        if isolation::is_navigation(&request.method, &request.headers) {
+            SESSION.clear(response.headers_mut(), self.is_encrypted);
+        }
+        response
+    }
+}
+
+pub(crate) fn not_invited(app: &str) -> Error {
+    Error::denied(format!("you are not among the visitors of {app}; ask an owner for access"))
+}
+
+struct VisitAccess {
+    visit: Visit,
+    session: Session,
+}
+
+impl Access for VisitAccess {
+    fn check(&self) -> Result<()> {
+        let visitor = &self.session.visitor;
+        self.visit.name_of(visitor)?;
+        self.visit.apps.check_runs(&visitor.app, visitor.installation)
+    }
+
+    fn confirm(&self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async move {
+            let apps = &self.visit.apps;
+            let view = apps.confirmed_view().await?;
+            let visitor = apps.sessions.visitor(view, &self.session.cookie).await?;
+            visitor.map(drop).ok_or_else(|| Error::denied("you have signed out; reload the app"))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use althing_protocol::v1::Grant;
+    use althing_test_host::{OWNER, TestHost, key};
+
+    #[tokio::test]
+    async fn a_visitor_needs_a_grant_of_their_own() {
+        let ann = key(2).public();
+        let grant = |subject: String, app: &str| {
+            let need = visit_grant(app);
+            Grant {
+                subject,
+                program: need.program,
+                method: need.method,
+                prefix: need.path,
+                ..Grant::default()
+            }
+        };
+        let grants = vec![grant(format!("key:{ann}"), "shop"), grant("any".into(), "diary")];
+        let node = TestHost::new(grants).node().await;
+        let may = |key: &PublicKey, app: &str| may_visit(&node.realm, key, app).unwrap();
+        assert!(may(&ann, "shop") && may(&key(OWNER).public(), "diary"));
+        assert!(!may(&ann, "shop-2") && !may(&ann, "diary"));
+    }
+}

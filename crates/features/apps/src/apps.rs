@@ -6,9 +6,9 @@ use crate::visit::sessions::Sessions;
 use crate::{AppHost, Site, operations};
 use althing_address::Address;
 use althing_capsules::Capsules;
-use althing_context::records::{self, check_name};
+use althing_context::records::check_name;
 use althing_context::{Feature, NodeContext, RunningNode, note_error, words::quoted};
-use althing_extensions::{App, Extensions, FOLDER, limits::EXTENSIONS_MAX};
+use althing_extensions::{App, Extensions};
 use althing_operations::Operation;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
@@ -64,21 +64,13 @@ impl Apps {
     /// Finds an app in the state that this node has applied.
     pub(crate) async fn find(&self, name: &str) -> Result<App> {
         check_name("app", name).map_err(|_| not_installed(name))?;
-        self.extensions.app(name).await?.ok_or_else(|| not_installed(name))
+        self.extensions.applied_app(name).await?.ok_or_else(|| not_installed(name))
     }
 
     /// Lists the apps as of `read`. The watched list may lag behind.
     pub(crate) async fn all(&self, read: Freshness) -> Result<Vec<App>> {
-        let mut apps = Vec::new();
-        if self.node.realm.observes() {
-            return Ok(apps);
-        }
-        let list =
-            |view: &View| records::names(view, &format!("{FOLDER}/records/"), EXTENSIONS_MAX);
-        for name in self.node.read(read, list).await? {
-            apps.extend(self.extensions.app(&name).await?);
-        }
-        Ok(apps)
+        self.node.realm.view(read).await?;
+        Ok(self.extensions.applied_apps().await?.values().cloned().collect())
     }
 
     /// Checks that the app that a sender was admitted to is still the one that runs under its name.

@@ -64,7 +64,7 @@ impl Apps {
         let address = HookAddress::parse(uri.path()).ok_or_else(unknown)?;
         let hash = store::hash(address.app, address.secret);
         let hook = self.verify_hook(address.app, hash).await?;
-        let app = self.extensions.app(address.app).await?.ok_or_else(unknown)?;
+        let app = self.extensions.applied_app(address.app).await?.ok_or_else(unknown)?;
         if app.installation != hook.installation {
             return Err(unknown());
         }

@@ -50,6 +50,11 @@ export class Access {
     return this.privateFolders.some((folder) => path.startsWith(folder));
   }
 
+  /** True for owners even if there is no app. */
+  get mayVisitApps(): boolean {
+    return this.maySomewhere("app/visit");
+  }
+
   /** Whether the token may make other tokens. */
   get mayAdmit(): boolean {
     return ["grants", "grant", "role_add"].every((method) => this.may(method));

@@ -8,7 +8,14 @@ import { useCell } from "./cell.ts";
 import { Unreported } from "./components/capsules/report.tsx";
 import { lazy } from "./components/lazy.tsx";
 import { Moved } from "./components/moved.tsx";
-import { Navigation, OF_FILES, OF_JOBS, OF_RECEIPTS, partsFor } from "./components/navigation.tsx";
+import {
+  Navigation,
+  OF_APPS,
+  OF_FILES,
+  OF_JOBS,
+  OF_RECEIPTS,
+  partsFor,
+} from "./components/navigation.tsx";
 import { Old } from "./components/old.tsx";
 import { SearchBox } from "./components/search-box.tsx";
 import { TabOnly } from "./components/tab-only.tsx";
@@ -20,6 +27,7 @@ import { AccountsPage } from "./pages/accounts.tsx";
 import { ActorPage } from "./pages/actor.tsx";
 import { AlarmPage } from "./pages/alarm.tsx";
 import { AlarmsPage, NewAlarmPage } from "./pages/alarms.tsx";
+import { AppsPage } from "./pages/apps.tsx";
 import { CapsulePage } from "./pages/capsule.tsx";
 import { CarePage } from "./pages/care.tsx";
 import { DatasetPage } from "./pages/dataset.tsx";
@@ -35,6 +43,7 @@ import { JobGroupPage } from "./pages/job-group.tsx";
 import { JobsPage } from "./pages/jobs.tsx";
 import { LogPage } from "./pages/log.tsx";
 import { MissingPage } from "./pages/missing.tsx";
+import { OpenAppPage } from "./pages/open-app.tsx";
 import { PluginPage } from "./pages/plugin.tsx";
 import { PoliciesPage } from "./pages/policies.tsx";
 import { ProgramPage } from "./pages/program.tsx";
@@ -48,7 +57,8 @@ import { StorePage } from "./pages/store.tsx";
 import { TrashPage } from "./pages/trash.tsx";
 import { forgetReceipts } from "./receipts/store.ts";
 import { parse, type Route, route } from "./route.ts";
-import { signOut, token } from "./session.ts";
+import { token } from "./session.ts";
+import { signOutWithApps } from "./sign-out.ts";
 import { forgetTitles, useFollowedTitles } from "./titles/store.ts";
 import { plain } from "./words.ts";
 
@@ -96,8 +106,9 @@ function Signed() {
   const here = useRoute();
   const content = useRef<HTMLElement>(null);
   const connection = useCell(link);
-  // A token for one folder, sensors or jobs gets no live updates. Its answers are still fresh, because each reconnect polls them.
+  // A token for one folder, sensors, jobs or apps gets no live updates. Its answers are still fresh, because each reconnect polls them.
   const worksWithoutStream = [
+    ...OF_APPS,
     ...OF_JOBS,
     ...OF_FILES,
     ...OF_RECEIPTS,
@@ -120,7 +131,7 @@ function Signed() {
         <footer>
           <Moved />
           <Warned key={here.page} />
-          <button type="button" class="quiet" onClick={() => signOut(null)}>
+          <button type="button" class="quiet" onClick={signOutWithApps}>
             Sign out
           </button>
         </footer>
@@ -193,6 +204,10 @@ function Page({ here }: { here: Route }) {
       return <ReceiptsPage />;
     case "receipt":
       return <ReceiptPage path={here.path} />;
+    case "apps":
+      return <AppsPage />;
+    case "open-app":
+      return <OpenAppPage visit={here.visit} />;
     case "extensions":
       return <ExtensionsPage />;
     case "extension":

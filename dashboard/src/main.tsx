@@ -14,6 +14,7 @@ import "./style/capsules.css";
 import "./style/folder.css";
 import "./style/gallery.css";
 import "./style/extensions.css";
+import "./style/apps.css";
 import "./style/care.css";
 import "./style/receipts.css";
 import "./style/jobs.css";

@@ -3,6 +3,13 @@
 import { Cell } from "./cell.ts";
 import { decode } from "./decode.ts";
 
+/** An app to open. Its address supplies `path` and `state` when it sends a browser here to sign in. */
+export interface AppVisit {
+  name: string;
+  path: string | null;
+  state: string | null;
+}
+
 export type Route =
   | {
       page: "house" | "sensors" | "devices" | "programs" | "policies" | "store" | "log" | "missing";
@@ -11,7 +18,8 @@ export type Route =
   | { page: "capsule" | "receipt" | "trash" | "timeline"; path: string }
   | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
   | { page: "search"; text: string }
-  | { page: "people" }
+  | { page: "people" | "apps" }
+  | { page: "open-app"; visit: AppVisit }
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
   | { page: "series" | "new-alarm"; series: string }
@@ -40,6 +48,8 @@ export const to = {
   accounts: "#/accounts",
   care: "#/care",
   people: "#/people",
+  apps: "#/apps",
+  openApp: (name: string) => `#/apps/${encodeURIComponent(name)}/open`,
   jobs: "#/jobs",
   alarms: "#/alarms",
   alarm: (name: string) => `#/alarms/${encodeURIComponent(name)}`,
@@ -124,6 +134,7 @@ export function parse(hash: string): Route {
   if (page === "trash") return { page, path: `/${name}` };
   if (page === "timeline") return { page, path: `/${name}`.replace(/\/?$/, "/") };
   if (page === "people" && name === "") return { page };
+  if (page === "apps") return inApps(rest.join("/"));
   if (page === "jobs") return inJobs(name);
   // Bookmarks may still have the released address `#/capsules`.
   if (page === "files" || page === "capsules") return inCapsules(rest.join("/"));
@@ -131,6 +142,15 @@ export function parse(hash: string): Route {
   if ((page === "accounts" || page === "care") && name === "") return { page };
   if (page === "log" && /^\d{1,15}$/.test(name)) return { page: "entry", index: Number(name) };
   return { page: "missing" };
+}
+
+function inApps(rest: string): Route {
+  if (rest === "") return { page: "apps" };
+  const [, name, query] = /^([^/?]+)\/open(\?.*)?$/.exec(rest) ?? [];
+  if (name === undefined) return { page: "missing" };
+  const given = new URLSearchParams(query);
+  const visit = { name: decode(name), path: given.get("path"), state: given.get("state") };
+  return { page: "open-app", visit };
 }
 
 function inJobs(rest: string): Route {

@@ -1,6 +1,7 @@
 // The access token, stored for this browser and this origin.
 
 import { Cell } from "./cell.ts";
+import { parse, to } from "./route.ts";
 
 const KEY = "althing.token";
 const ACCEPTOR_KEY = "althing.accepted-by";
@@ -84,11 +85,13 @@ export function tokenIn(text: string): string {
   return found?.[1] ?? text.trim();
 }
 
-function takeFromAddress(): void {
+function takeFromAddress(change?: HashChangeEvent): void {
   if (!/^#(?:.*&)?token=/.test(location.hash)) return;
   const given = tokenIn(location.hash);
+  const before = change ? new URL(change.oldURL).hash : to.house;
+  const next = parse(before).page === "open-app" ? before : to.house;
   // Gone before anything else happens: the address may be copied, shown or kept by the browser.
-  history.replaceState(null, "", `${location.pathname}#/`);
+  history.replaceState(null, "", location.pathname + next);
   signIn(given);
 }
 

@@ -16,6 +16,7 @@ export const OF_FILES: Route["page"][] = [
   "datasets",
   "dataset",
 ];
+export const OF_APPS: Route["page"][] = ["apps", "open-app"];
 export const OF_JOBS: Route["page"][] = ["jobs", "job", "job-group"];
 export const OF_RECEIPTS: Route["page"][] = ["receipts", "receipt"];
 
@@ -50,6 +51,7 @@ export function partsFor(access: Access): Part[] {
     rare("Alarms", to.alarms, ["alarms", "alarm", "new-alarm"], status),
     part("Files", to.capsule(access.home ?? "/"), OF_FILES, access.home !== null),
     part("Receipts", to.receipts, OF_RECEIPTS, access.may("list", "/receipts/")),
+    rare("Apps", to.apps, OF_APPS, access.mayVisitApps),
     rare("Jobs", to.jobs, OF_JOBS, access.may("jobs.read")),
     rare("Programs", to.programs, ["programs", "program", "actor"], programs),
     rare("Extensions", to.extensions, ["extensions", "extension"], programs),

@@ -22,6 +22,7 @@ const GRANTS: Record<string, string> = {
   "actor/retry": "send a message again",
   "actor/spawn": "create an actor with this name",
   "actor/state": "see the state of this actor",
+  "app/visit": "open this app",
   "node/board_fault": "make a device fail",
   "node/ocr": "have the text of papers read",
   "sys/alarm": "set, test or remove this alarm",

@@ -1,6 +1,8 @@
 import { SETTINGS } from "../access.ts";
 import { isKind } from "../api.ts";
 import { Allowed } from "../components/allowed.tsx";
+import { AppFacts } from "../components/apps/facts.tsx";
+import { Webhooks } from "../components/apps/webhooks.tsx";
 import { Command } from "../components/command.tsx";
 import { useAction } from "../components/extensions/action.tsx";
 import { Grants } from "../components/extensions/grants.tsx";
@@ -41,6 +43,12 @@ function Parts({ extension }: { extension: Extension }) {
       {staged && <Staged key={staged.id} extension={extension} staged={staged} />}
       {active && (
         <>
+          {active.http && <AppFacts extension={extension} />}
+          {active.http && (
+            <Allowed to="put" at={SETTINGS}>
+              <Webhooks app={name} paths={active.http.hooks ?? []} />
+            </Allowed>
+          )}
           <Grants extension={extension} requests={active.requests} />
           {Object.keys(settings).length > 0 && <Settings name={name} settings={settings} />}
           <Journal name={name} />
@@ -94,6 +102,7 @@ function State({ extension, active }: { extension: Extension; active: Version })
         <p class="soft">Its events are queued, and the nodes keep retrying.</p>
       )}
       {isOff && <p class="soft">Its events are queued until you enable it.</p>}
+      {isOff && active.http && <p class="soft">Visitors and webhooks are turned away.</p>}
       {skipped > 0 && (
         <p class="attention">
           It has skipped {count(skipped, "event")}. Look for the reason in its log lines, then

@@ -3,6 +3,7 @@ import { useAccess } from "../access.ts";
 import { Away, isDenied } from "../api.ts";
 import { buildOf } from "../build.ts";
 import { useCell } from "../cell.ts";
+import { HomeTiles } from "../components/apps/tiles.tsx";
 import { ChosenSensors } from "../components/chosen-sensors.tsx";
 import { Command } from "../components/command.tsx";
 import { Everyday } from "../components/everyday.tsx";
@@ -24,7 +25,7 @@ const CHANGES_SHOWN = 6;
 const ENTRIES_READ_MAX = 500;
 
 export function HousePage() {
-  const readsLog = useAccess().may("log_read");
+  const access = useAccess();
   const now = useCell(house);
   const isAway = useCell(link).state === "away";
   if (now === null) return isAway ? <NoStatus /> : <Title tab="House">Loading…</Title>;
@@ -43,6 +44,7 @@ export function HousePage() {
         </ul>
       )}
       <Warnings now={now} />
+      {isMember && access.mayVisitApps && <HomeTiles />}
       {isMember && <Everyday />}
       <div class="house">
         <ChosenSensors />
@@ -56,7 +58,7 @@ export function HousePage() {
       </div>
       {now.room && <p class="more">{plain(now.room.text)}</p>}
       {isMember && <Samples />}
-      {readsLog && <RecentChanges />}
+      {access.may("log_read") && <RecentChanges />}
     </>
   );
 }

@@ -2,10 +2,12 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { useCell } from "../cell.ts";
 import { Command } from "../components/command.tsx";
 import { Warned } from "../components/warned.tsx";
+import { route } from "../route.ts";
 import { refusal, signIn, tokenIn } from "../session.ts";
 
 export function SignInPage() {
   const why = useCell(refusal);
+  const isForApp = useCell(route).page === "open-app";
   const field = useRef<HTMLInputElement>(null);
   const [text, setText] = useState("");
   useEffect(() => {
@@ -25,6 +27,7 @@ export function SignInPage() {
           {why}
         </p>
       )}
+      {isForApp && <p>The app opens as soon as you are signed in.</p>}
       <Way />
       <form onSubmit={submit}>
         <label class="field">

@@ -11,6 +11,7 @@ const PAGES: [hash: string, words: string][] = [
   ["#/programs/counter", "Use it"],
   ["#/programs/ledger", "bank"],
   ["#/actors/bank", "The actor was created."],
+  ["#/apps", "There are no apps yet."],
   ["#/care", "Certificates"],
   ["#/people", "Nothing is shared."],
   ["#/log", "Changes per minute"],

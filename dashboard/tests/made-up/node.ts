@@ -143,6 +143,8 @@ export class MadeUpNode {
         return { counts: { running: 0, queued: 0, delayed: 0, blocked: 0 } };
       case "query:extension.list.v1":
         return { extensions: [] };
+      case "query:app.list.v1":
+        return { apps: [] };
       case "query:backup.status.v1":
         return {};
       case "query:log.list.v1":

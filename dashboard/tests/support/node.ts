@@ -206,7 +206,7 @@ export class Machine {
   }
 }
 
-function binary(): string {
+export function binary(): string {
   const path = process.env.ALTHING_BIN;
   if (!path) throw new Error("ALTHING_BIN is not set: name the binary whose page is to be tested");
   return resolve(path);

@@ -1,0 +1,40 @@
+import { SETTINGS } from "../access.ts";
+import { useAnswer } from "../answer.ts";
+import { isKind } from "../api.ts";
+import { Allowed } from "../components/allowed.tsx";
+import { Tiles } from "../components/apps/tiles.tsx";
+import { Command } from "../components/command.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Title } from "../components/title.tsx";
+
+export function AppsPage() {
+  const { value, error } = useAnswer("query:app.list.v1");
+  return (
+    <>
+      <Title tab="Apps">Apps</Title>
+      <p class="lead">An app learns your name, but cannot act as you.</p>
+      {isKind(error, "not-found") ? (
+        <p class="empty">This node does not serve apps. Upgrade it, or use another machine.</p>
+      ) : (
+        <>
+          <Problem error={error} />
+          {value && (value.apps.length > 0 ? <Tiles apps={value.apps} /> : <Empty />)}
+        </>
+      )}
+    </>
+  );
+}
+
+function Empty() {
+  return (
+    <div class="empty">
+      <Allowed to="put" at={SETTINGS} otherwise="No app has been shared with you.">
+        <p>
+          <b>There are no apps yet.</b> These commands create a small one and install it:
+        </p>
+        <Command>althing extension new hello --web --lang js</Command>
+        <Command>althing extension install ./hello</Command>
+      </Allowed>
+    </div>
+  );
+}

@@ -1,0 +1,58 @@
+import { useEffect, useState } from "preact/hooks";
+import { Away, call } from "../api.ts";
+import { allowBounce } from "../bounces.ts";
+import { Problem } from "../components/problem.tsx";
+import { Title } from "../components/title.tsx";
+import { asError } from "../live.ts";
+import { type AppVisit, to } from "../route.ts";
+import { plain } from "../words.ts";
+
+const LOOPING =
+  "The app keeps asking you to sign in. Allow cookies for its address, then try again.";
+const NO_ANSWER = "The app did not open, because the node is not responding.";
+
+/** Trades the token for a sign-in address of the app, and goes there. */
+export function OpenAppPage({ visit }: { visit: AppVisit }) {
+  const { error, retry } = useOpening(visit);
+  const name = plain(visit.name);
+  return (
+    <>
+      <Title tab={name}>{error ? `Could not open ${name}` : `Opening ${name}…`}</Title>
+      {error && (
+        <div class="card">
+          <Problem error={error} />
+          <div class="buttons">
+            <button type="button" onClick={retry}>
+              Try again
+            </button>
+            <a href={to.apps}>See your apps</a>
+          </div>
+        </div>
+      )}
+    </>
+  );
+}
+
+function useOpening({ name, path, state }: AppVisit) {
+  const [error, setError] = useState<Error | null>(null);
+  const [retries, setRetries] = useState(0);
+  useEffect(() => {
+    if (retries === 0 && state !== null && !allowBounce(name)) {
+      setError(new Error(LOOPING));
+      return;
+    }
+    let hasLeft = false;
+    setError(null);
+    call("action:app.open.v1", { name, origin: location.origin, path, state }).then(
+      ({ url }) => {
+        // If this step stayed in the history, Back would lead into the app again.
+        if (!hasLeft) location.replace(url);
+      },
+      (failure) => setError(failure instanceof Away ? new Error(NO_ANSWER) : asError(failure)),
+    );
+    return () => {
+      hasLeft = true;
+    };
+  }, [name, path, state, retries]);
+  return { error, retry: () => setRetries(retries + 1) };
+}

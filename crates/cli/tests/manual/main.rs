@@ -19,6 +19,7 @@ macro_rules! pages {
 
 pages! {
     ai: "docs/guides/extensions/ai.md",
+    apps: "docs/guides/extensions/apps.md",
     events: "docs/guides/extensions/events.md",
     extension_languages: "docs/guides/extensions/extension-languages.md",
     extensions: "docs/guides/extensions/extensions.md",
@@ -26,6 +27,7 @@ pages! {
     mail: "docs/guides/extensions/mail.md",
     ocr: "docs/guides/extensions/ocr.md",
     receipts: "docs/guides/extensions/receipts.md",
+    webhooks: "docs/guides/extensions/webhooks.md",
     writing_extensions: "docs/guides/extensions/writing-extensions.md",
     capsules: "docs/guides/files/capsules.md",
     ingest: "docs/guides/files/ingest.md",
@@ -89,13 +91,13 @@ fn every_page_with_commands_is_tested() {
 }
 
 #[test]
-fn shopping_list_is_shown_in_full_and_has_under_60_lines() {
+fn shopping_list_is_shown_in_full_and_has_under_100_lines() {
     let page = read("docs/tutorial/shopping-list.md");
     let mut lines = 0;
-    for name in ["althing.toml", "app.js", "tests/app.test.js"] {
+    for name in ["althing.toml", "app.js", "screen.js", "tests/app.test.js"] {
         let source = read(&format!("docs/examples/shopping/{name}"));
         assert!(page.contains(&source), "{name}: differs from the tutorial");
         lines += source.lines().count();
     }
-    assert!(lines < 60, "{lines} lines");
+    assert!(lines < 100, "{lines} lines");
 }

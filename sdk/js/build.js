@@ -88,7 +88,7 @@ async function component(target) {
 
 async function main() {
   const facts = await examine();
-  const target = targetOf(facts);
+  const target = targetOf({ ...facts, servesHttp: process.env.ALTHING_BUILD_APP === "1" });
   await writeFile(join(out, "component.wasm"), await component(target));
   await writeFile(join(out, "world"), target.world);
   if (facts.description) await writeFile(join(out, "description"), facts.description);

@@ -25,6 +25,9 @@ const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 /// The id of the shipped program behind `althing alarm`.
 const ALARM: &str = "alarm";
 
+/// The placeholder project name in `templates/web`.
+const WEB_EXAMPLE: &str = "pinboard";
+
 /// SDK folders that a project does not need, at any depth: tests and their artifacts.
 pub(crate) const SKIPPED: [&str; 4] = ["tests", "__pycache__", "node_modules", "target"];
 
@@ -112,16 +115,48 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
             kind.languages()
         ))
     })?;
+    let mut files = renamed(template, kind.example(), name);
+    files.extend(support(Path::new("vendor"), language)?);
+    files.sort_by(|a, b| a.path.cmp(&b.path));
+    Ok(files)
+}
+
+/// Generates a web app: an extension project, with the files of `templates/web` laid over it.
+pub(crate) fn web_project(name: &ProgramId, language: Language) -> Result<Vec<File>> {
+    let mut files = project(Kind::Extension, name, language)?;
+    for layer in ["shared", language.name()] {
+        let template = TEMPLATES.get_dir(format!("web/{layer}")).ok_or_else(|| {
+            Error::internal(format!("template web/{layer} is not in this binary"))
+        })?;
+        for file in renamed(template, WEB_EXAMPLE, name) {
+            if file.path == Path::new("althing.toml") {
+                // An app's name becomes part of a host name, so it has stricter rules.
+                check_extension_manifest(&file.bytes)?;
+            }
+            files.retain(|old| old.path != file.path);
+            files.push(file);
+        }
+    }
+    files.sort_by(|a, b| a.path.cmp(&b.path));
+    Ok(files)
+}
+
+fn check_extension_manifest(bytes: &[u8]) -> Result<()> {
+    toml::from_str::<althing_extensions::Manifest>(&String::from_utf8_lossy(bytes))
+        .map_err(|e| Error::internal(format!("the template's manifest is invalid: {e}")))?
+        .check()
+}
+
+/// Returns the files of `template`, with its placeholder name `example` replaced.
+fn renamed(template: &Dir<'_>, example: &str, name: &ProgramId) -> Vec<File> {
     let mut files = Vec::new();
     gather(template, Path::new(""), &[], &mut files);
     for file in &mut files {
         if let Ok(text) = std::str::from_utf8(&file.bytes) {
-            file.bytes = text.replace(kind.example(), name.as_str()).into_bytes();
+            file.bytes = text.replace(example, name.as_str()).into_bytes();
         }
     }
-    files.extend(support(Path::new("vendor"), language)?);
-    files.sort_by(|a, b| a.path.cmp(&b.path));
-    Ok(files)
+    files
 }
 
 /// Returns the SDK for `language` and the WIT worlds, as files under `prefix`.
@@ -279,6 +314,26 @@ mod tests {
             file.path.starts_with("vendor") && parts.any(|p| SKIPPED.iter().any(|s| p == *s))
         };
         assert_eq!(files.iter().find(skipped), None);
+    }
+
+    #[test]
+    fn a_web_project_replaces_the_whole_sample_extension() {
+        for language in Language::ALL {
+            let files = web_project(&ProgramId::new("my-own").unwrap(), language).unwrap();
+            assert!(files.iter().any(|file| file.path == Path::new("public/index.html")));
+            for file in files.iter().filter(|file| !file.path.starts_with("vendor")) {
+                let text = std::str::from_utf8(&file.bytes).unwrap();
+                for leftover in [WEB_EXAMPLE, "/notes"] {
+                    assert!(!text.contains(leftover), "{language}: {}", file.path.display());
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_web_project_needs_a_name_that_fits_a_host_name() {
+        let error = web_project(&ProgramId::new("my_own").unwrap(), Language::Js).unwrap_err();
+        assert!(error.message.contains("my-own"), "{error}");
     }
 
     #[test]

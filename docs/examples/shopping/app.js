@@ -1,6 +1,7 @@
 import { Extension } from "althing/extension";
+import { LIST, readItems } from "./list.js";
+import { respond } from "./screen.js";
 
-const LIST = "/shopping/";
 const LOW_PERCENT = 20;
 
 export default class Shopping extends Extension {
@@ -12,9 +13,12 @@ export default class Shopping extends Extension {
 
   /** @param {import("althing/extension").Firing} firing */
   onSchedule({ id }) {
-    const { items } = this.client.call("query:kv.list.v1", { prefix: LIST });
-    if (items.length === 0) return;
-    const names = items.map(({ key, value }) => `${key?.slice(LIST.length)} (${value})`);
-    this.client.notify("reminders", `Please buy ${names.join(", ")}`, id);
+    const names = readItems(this.client).map(({ name }) => name);
+    if (names.length > 0) this.client.notify("reminders", `Please buy ${names.join(", ")}`, id);
+  }
+
+  /** @param {import("althing/extension").Request} request */
+  onRequest(request) {
+    return respond(this.client, request);
   }
 }

@@ -82,12 +82,14 @@ function task() {
   };
 }
 
-function extension() {
+function extension({ servesHttp }) {
   return {
     folder: "extension",
-    world: "extension",
+    world: servesHttp ? "app" : "extension",
     additions: [CLOCK, EXIT, RANDOM],
-    entry: entry("extension/guest.js", "start, events, stop"),
+    entry: servesHttp
+      ? entry("extension/app-guest.js", "start, events, stop, requests")
+      : entry("extension/guest.js", "start, events, stop"),
   };
 }
 

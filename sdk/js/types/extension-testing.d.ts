@@ -1,4 +1,5 @@
 import type {
+  Bytes,
   Client,
   Event,
   Extension,
@@ -7,6 +8,7 @@ import type {
   Operation,
   Output,
   Reading,
+  Response,
 } from "./extension.js";
 
 /** The writer of the changes that `MockHost.owner` makes. */
@@ -19,6 +21,18 @@ export interface Manifest {
   limits?: Partial<Limits>;
   /** By default, the extension hears the whole tree. */
   events?: string[];
+}
+
+/** The sender and the content of a request. Give at most one of `body`, `json` and `form`. */
+export interface RequestOptions {
+  /** `owner` by default. */
+  visitor?: string;
+  /** The label of a webhook, which replaces the visitor. */
+  hook?: string;
+  headers?: Record<string, string | string[]>;
+  body?: Bytes;
+  json?: unknown;
+  form?: Record<string, string>;
 }
 
 /**
@@ -45,6 +59,13 @@ export class MockHost {
   start<E extends Extension>(kind: new (client: Client) => E): E;
   /** Runs `cleanup`. */
   stop(extension: Extension): void;
+  /** Sends a request to a fresh instance. Throws if the handler fails or a body exceeds its limit. */
+  request(
+    kind: new (client: Client) => Extension,
+    method: string,
+    target: string,
+    options?: RequestOptions,
+  ): Response;
   /** Adds an event behind the waiting ones. */
   emit(event: Event): void;
   /** Queues a firing of the schedule `name`. */

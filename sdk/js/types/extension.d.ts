@@ -1,8 +1,10 @@
 import type { Arguments, Input, Operation, Output } from "./call.js";
 import type { Bytes } from "./index.js";
+import type { Request, Response } from "./web.js";
 
 export { AlthingError, type Input, type Operation, type Output } from "./call.js";
 export { type Bytes, log } from "./index.js";
+export * from "./web.js";
 
 /** A described entry. */
 export type Entry = Output<"query:vdfs.get_entry.v1">;
@@ -151,6 +153,13 @@ export class Extension {
   /** Handles a reading. Results and errors are treated as in `onEvent`. */
   // biome-ignore lint/suspicious/noConfusingVoidType: a handler without `return` must fit
   onReading(reading: Reading): Progress | void;
+  /**
+   * Answers an HTTP request, if the manifest has `[http]`. Returning nothing answers 404.
+   *
+   * Each request gets a fresh instance on any member, and `init` does not run. A `BadRequest` answers
+   * 400. Any other throw is logged, and the sender gets a 5xx status.
+   */
+  onRequest(request: Request): Response | undefined;
   /** Runs last, if the instance ends in good order. */
   cleanup(): void;
 }

@@ -14,6 +14,7 @@ imported by ``althing_component`` as well.
 
 import importlib
 import inspect
+import os
 import sys
 import types
 from pathlib import Path
@@ -76,6 +77,12 @@ _EXTENSION = """\
 import althing.extension._guest
 
 Start, Stop, Events = althing.extension._guest.exports(app.{name})
+"""
+
+_REQUESTS = """\
+import althing.extension._app_guest
+
+Requests = althing.extension._app_guest.export(app.{name})
 """
 
 _TASK = """\
@@ -150,6 +157,8 @@ def _target(program: Program) -> tuple[str, str]:
     if issubclass(program, Actor):
         return _ACTOR, "migrating-actor" if _actor.migrates(program) else "described-actor"
     if issubclass(program, Extension):
+        if os.environ.get("ALTHING_BUILD_APP") == "1":
+            return _REQUESTS + _EXTENSION, "app"
         return _EXTENSION, "extension"
     if issubclass(program, Task):
         return _TASK, "task"

@@ -41,6 +41,12 @@ pub mod extension {
     include!("bindings/extension.rs");
 }
 
+/// The additional export for HTTP requests. Only guests that use `app!` have it.
+#[cfg(feature = "extension")]
+pub mod requests {
+    include!("bindings/requests.rs");
+}
+
 /// Bindings for the task world.
 #[cfg(feature = "task")]
 pub mod task {

@@ -51,6 +51,7 @@ pub mod ops;
 mod shortcuts;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod testing;
+pub mod web;
 
 pub use crate::{Error, Kind, Result};
 pub use bytes::TakesBytes;

@@ -2,7 +2,7 @@
 
 use crate::{
     prelude::*,
-    template::{self, Kind},
+    template::{self, File, Kind},
 };
 use althing_client::shell_word;
 use althing_packaging::Language;
@@ -113,6 +113,7 @@ language. `althing build` says what is missing, and installs what it can.
 Examples:
   althing extension new wordcount
   althing extension new wordcount --lang python
+  althing extension new pinboard --web --lang js
   althing new extension wordcount --dir extensions/wordcount")]
 pub(crate) struct Extension {
     /// Name of the extension: a-z 0-9 - _, a letter first
@@ -123,6 +124,9 @@ pub(crate) struct Extension {
     /// Directory of the project; must be new or empty [default: NAME]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
+    /// Make a web app instead: a page, a request handler and a webhook
+    #[arg(long)]
+    web: bool,
 }
 
 #[derive(Debug, clap::Args)]
@@ -160,20 +164,37 @@ pub(crate) fn actor(context: &Context, args: Actor) -> Outcome {
 
 /// Runs `althing extension new`, an alias for `althing new extension`.
 pub(crate) fn extension(context: &Context, args: Extension) -> Outcome {
-    let Extension { name, language, dir } = args;
-    make(context, Kind::Extension, Project { name, language, dir })
+    let Extension { name, language, dir, web } = args;
+    let project = Project { name, language, dir };
+    if !web {
+        return make(context, Kind::Extension, project);
+    }
+    let name = ProgramId::new(project.name.clone())?;
+    let files = template::web_project(&name, language)?;
+    write(context, Kind::Extension, &name, project, &files)
 }
 
 fn make(context: &Context, kind: Kind, args: Project) -> Outcome {
-    let name = ProgramId::new(args.name)?;
-    let dir = args.dir.unwrap_or_else(|| PathBuf::from(name.as_str()));
+    let name = ProgramId::new(args.name.clone())?;
     let files = template::project(kind, &name, args.language)?;
-    template::write(&dir, &files)?;
+    write(context, kind, &name, args, &files)
+}
+
+/// Writes the project's files, and shows the next steps.
+fn write(
+    context: &Context,
+    kind: Kind,
+    name: &ProgramId,
+    args: Project,
+    files: &[File],
+) -> Outcome {
+    let dir = args.dir.unwrap_or_else(|| PathBuf::from(name.as_str()));
+    template::write(&dir, files)?;
     let document = json!({
         "name": name.as_str(), "kind": kind.name(), "language": args.language.name(), "dir": dir,
         "files": files.iter().map(|file| &file.path).collect::<Vec<_>>(),
     });
-    context.out.show(&document, || next(kind, &name, args.language, &dir))
+    context.out.show(&document, || next(kind, name, args.language, &dir))
 }
 
 fn next(kind: Kind, name: &ProgramId, language: Language, dir: &Path) -> String {

@@ -7,8 +7,8 @@ use crate::{
     plug::Plug,
 };
 use althing_harness::{Cluster, User, page::read};
-use althing_testing::until;
-use std::time::UNIX_EPOCH;
+use althing_testing::{checkout, until};
+use std::{process::Command, time::UNIX_EPOCH};
 
 /// Time to reinstall the extension and kill the leader before the reminder is due.
 const LEAD_SECONDS: u64 = 40;
@@ -17,9 +17,10 @@ const LEAD_SECONDS: u64 = 40;
 fn create(user: &User, name: &str) {
     let dir = user.path(name).display().to_string();
     user.says(&["new", "extension", name, "--lang", "js", "--dir", &dir]);
-    for file in ["althing.toml", "app.js", "tests/app.test.js"] {
-        user.write(&format!("{name}/{file}"), &read(&format!("docs/examples/{name}/{file}")));
-    }
+    let example = checkout().join("docs/examples").join(name);
+    assert!(
+        Command::new("cp").arg("-r").arg(example).arg(user.path("")).status().unwrap().success()
+    );
     user.says(&["test", &dir]);
 }
 

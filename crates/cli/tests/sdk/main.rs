@@ -6,11 +6,15 @@ mod client;
 mod generator;
 mod household;
 mod packed;
+mod pinboard;
 #[path = "tourist/lib.rs"]
 mod tourist;
 // Including the template here tests and lints it without a separate build.
 #[path = "../../templates/extension/rust/src/lib.rs"]
 mod template;
+mod web;
+#[path = "../../templates/web/rust/src/lib.rs"]
+mod web_template;
 
 use althing_harness::User;
 use althing_harness::model_server;

@@ -1,6 +1,6 @@
 //! Tests that a guest builds from the packaged SDK crate alone and runs on a node.
 
-use crate::{model_server::ModelServer, tourist};
+use crate::{model_server::ModelServer, pinboard, tourist};
 use althing_harness::{User, share_rust_builds, until};
 use althing_testing::checkout;
 use serde_json::{Value, json};
@@ -35,8 +35,12 @@ fn project(user: &User) -> PathBuf {
     user.json(&["new", "extension", "tourist", "--dir", dir.to_str().unwrap()]);
     fs::remove_dir_all(dir.join("vendor")).unwrap();
     unpack_sdk(user, &dir.join("vendor/sdk/rust"));
-    fs::write(dir.join("althing.toml"), include_str!("tourist/althing.toml")).unwrap();
-    fs::write(dir.join("src/lib.rs"), include_str!("tourist/lib.rs")).unwrap();
+    let manifest = [include_str!("tourist/althing.toml"), pinboard::MANIFEST].concat();
+    fs::write(dir.join("althing.toml"), manifest).unwrap();
+    let library = concat!(include_str!("tourist/lib.rs"), "mod pinboard;\n");
+    fs::write(dir.join("src/lib.rs"), library).unwrap();
+    let web_template = include_str!("../../templates/web/rust/src/lib.rs");
+    fs::write(dir.join("src/pinboard.rs"), web_template).unwrap();
     fs::write(dir.join("src/tour.rs"), include_str!("tourist/tour.rs")).unwrap();
     fs::write(dir.join("src/filing.rs"), filing()).unwrap();
     fs::copy(checkout().join("packages/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
@@ -96,7 +100,7 @@ fn guest_built_from_the_packaged_crate_runs_on_a_node() {
         json!({"text": request["messages"][1]["content"]}).to_string()
     });
     let [endpoint, name] = model.settings();
-    let _node = user.up_with(&["--set", &endpoint, "--set", &name]);
+    let (_node, ready) = user.up_with(&["--set", &endpoint, "--set", &name]);
     user.json(&["extension", "install", built["component"].as_str().unwrap(), "--grant", "all"]);
     let logged = |words: &str| {
         until(words, || {
@@ -110,6 +114,7 @@ fn guest_built_from_the_packaged_crate_runs_on_a_node() {
         logged(&format!("done: Written {order}"));
     }
     two_mails_make_two_entries(&user, logged);
+    pinboard::check(&user, ready["address"].as_str().unwrap(), "tourist");
     user.json(&["extension", "disable", "tourist"]);
     logged("cleaned up after 5 orders");
     user.json(&["extension", "enable", "tourist"]);

@@ -71,14 +71,16 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     let mut build = Command::new("node");
     build.arg("--require").arg(tracer).arg(project.sdk().join("build.js"));
     build.arg(project.dir()).arg(project.wit()).arg(modules).arg(made.path());
+    world::configure(&mut build, project.manifest());
     let built = run(&mut build, "fix the errors above");
     inputs::record(project, made.path(), component)?;
     built?;
+    let world = world::read(made.path(), project.manifest())?;
     let new = made.path().join("component.wasm");
     let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
     description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);
     write_if_changed(component, &bytes)?;
-    Ok(folder(&world::read(made.path())?))
+    Ok(folder(&world))
 }
 
 /// The command that runs the unit tests of `project`, natively.

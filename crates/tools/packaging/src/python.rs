@@ -55,10 +55,11 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
         .arg(made.path())
         .current_dir(made.path())
         .env("PYTHONPATH", joined(&paths)?);
+    world::configure(&mut look, project.manifest());
     let looked = run(&mut look, "fix the Python errors above");
     inputs::record(project, made.path(), component)?;
     looked?;
-    let world = world::read(made.path())?;
+    let world = world::read(made.path(), project.manifest())?;
 
     let new = made.path().join("component.wasm");
     let mut componentize = isolated(&python);

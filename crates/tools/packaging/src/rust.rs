@@ -214,8 +214,8 @@ fn component_of(name: &str, module: &[u8], target: Target) -> Result<Vec<u8>> {
         .map_err(|e| {
             Error::invalid(format!(
                 "{name}: cannot be turned into a component: {e:#}; does its source use `contract!(...)`, \
-                 `actor!(...)`, `driver!(...)`, `extension!(...)`, `placement!(...)`, `task!(...)` or \
-                 `transform!(...)`?"
+                 `actor!(...)`, `app!(...)`, `driver!(...)`, `extension!(...)`, `placement!(...)`, \
+                 `task!(...)` or `transform!(...)`?"
             ))
         })
 }

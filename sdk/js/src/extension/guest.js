@@ -23,17 +23,27 @@ const host = {
   sleep,
 };
 
+/** Creates a client from the host's `config`, which is JSON. */
+export function clientOf(config) {
+  return new Client(host, JSON.parse(config));
+}
+
+/** Returns the text with which an export fails, and logs the stack of a defect. */
+export function failure(error) {
+  if (error instanceof AlthingError) return error.message.toWellFormed();
+  logDefect(error);
+  return outcomeOf(error).toWellFormed();
+}
+
 /** The exports of the component. A thrown text is the error of an export. Called once, in the build. */
 export function exported(kind) {
   start({ log: node.log }, random.getRandomBytes);
   let instance;
   const init = (config) => {
     try {
-      instance = begin(kind, new Client(host, JSON.parse(config)));
+      instance = begin(kind, clientOf(config));
     } catch (error) {
-      if (error instanceof AlthingError) throw error.message.toWellFormed();
-      logDefect(error);
-      throw outcomeOf(error).toWellFormed();
+      throw failure(error);
     }
   };
   const onEvent = (topic, payload) => {

@@ -27,3 +27,5 @@ export { decode as textOf } from "../utf8.js";
 export { fromBase64, toBase64 } from "./base64.js";
 export { optional } from "./client.js";
 export { Extension } from "./life.js";
+export { BadRequest } from "./request.js";
+export { escapeHtml, Response } from "./response.js";

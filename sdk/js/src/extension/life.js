@@ -22,6 +22,8 @@ export class Extension {
 
   onReading(_reading) {}
 
+  onRequest(_request) {}
+
   cleanup() {}
 }
 

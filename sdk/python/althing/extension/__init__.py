@@ -17,6 +17,7 @@ in the realm. There are no files, no sockets and no threads. :mod:`althing.log`,
 tracebacks write to ``althing extension logs``.
 
 :mod:`althing.extension.types` has the input and the output of each operation.
+:mod:`althing.extension.web` has HTTP requests and responses.
 :mod:`althing.extension.testing` runs the same code in plain Python.
 """
 

@@ -4,12 +4,16 @@ import enum
 import json
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from althing._hooks import finished
 from althing.extension._calls import known
 from althing.extension._client import Client
 from althing.extension._household import Firing, Reading
+
+# An extension without `[http]` need not carry this module.
+if TYPE_CHECKING:
+    from althing.extension.web import Request, Response
 
 _Argument = TypeVar("_Argument")
 _Kind = TypeVar("_Kind", bound="Extension")
@@ -96,6 +100,14 @@ class Extension:
 
     def on_reading(self, reading: Reading) -> Progress | None:
         """Handles a reading. Results and errors are treated as in ``on_event``."""
+        return None
+
+    def on_request(self, request: "Request") -> "Response | None":
+        """Answers an HTTP request, if the manifest has ``[http]``. ``None`` answers 404.
+
+        Each request gets a fresh instance on any member, and ``init`` does not run. ``BadRequest``
+        answers 400. Any other exception is logged, and the sender gets a 5xx status.
+        """
         return None
 
     def cleanup(self) -> None:

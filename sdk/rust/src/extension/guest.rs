@@ -23,9 +23,7 @@ pub struct Exports<E>(PhantomData<E>);
 
 impl<E: Extension + 'static> start::Guest for Exports<E> {
     fn init(config: String) -> Result<(), String> {
-        crate::host::enter_extension();
-        let config = serde_json::from_str(&config).map_err(|error| format!("config: {error}"))?;
-        let client = Client::new(Node, config).into_current();
+        let client = connect(&config)?;
         let extension = E::init(&client).map_err(Error::into_text)?;
         RUNNING.set(Box::new((extension, client)));
         Ok(())
@@ -50,6 +48,13 @@ impl<E: Extension + 'static> stop::Guest for Exports<E> {
             extension.cleanup(&client);
         }
     }
+}
+
+/// Sets up logging, and creates the instance's client.
+pub(super) fn connect(config: &str) -> Result<Client, String> {
+    crate::host::enter_extension();
+    let config = serde_json::from_str(config).map_err(|error| format!("config: {error}"))?;
+    Ok(Client::new(Node, config).into_current())
 }
 
 struct Node;

@@ -10,7 +10,12 @@ mod household;
 mod kv;
 mod tree;
 
-use super::{Client, Config, Event, Extension, Host, Limits, Progress, client::KINDS, deliver};
+use super::{
+    Client, Config, Event, Extension, Host, Limits, Progress,
+    client::KINDS,
+    deliver,
+    web::{App, Request, Response, serve},
+};
 use crate::{Error, Kind, Result, log::Level};
 use serde_json::{Value, json};
 use std::{
@@ -109,6 +114,20 @@ impl MockHost {
         Ok(extension)
     }
 
+    /// Sends a request to the app `A`. Unless it names a sender, it comes from the visitor `owner`.
+    ///
+    /// # Errors
+    /// The handler's error, or `invalid` if a body exceeds its limit.
+    pub fn request<A: App>(&self, mut request: Request) -> Result<Response> {
+        if request.visitor().is_none() && request.hook().is_none() {
+            request = request.with_visitor("owner");
+        }
+        check_size("payload", request.body().len(), self.config.limits.payload_bytes_max)?;
+        let response = serve::<A>(&self.client(), request)?;
+        check_size("reply", response.body().len(), self.config.limits.reply_bytes_max)?;
+        Ok(response)
+    }
+
     /// Appends an event to the queue.
     pub fn emit(&self, event: Event) {
         self.state.borrow_mut().events.push_back(event);
@@ -194,7 +213,7 @@ impl Caller {
     }
 
     fn as_extension(&self, config: &Config, method: &str, payload: &str) -> Result<String> {
-        check_size("payload", payload, config.limits.payload_bytes_max)?;
+        check_size("payload", payload.len(), config.limits.payload_bytes_max)?;
         let mut input: Value = serde_json::from_str(payload)?;
         let mut state = self.state.borrow_mut();
         state.calls.push((method.into(), input.clone()));
@@ -214,7 +233,7 @@ impl Caller {
             None => state.tree.run(&format!("extension:{}", config.name), method, input)?.0,
         };
         let reply = output.to_string();
-        check_size("reply", &reply, config.limits.reply_bytes_max).map(|()| reply)
+        check_size("reply", reply.len(), config.limits.reply_bytes_max).map(|()| reply)
     }
 }
 
@@ -240,8 +259,7 @@ impl Host for Caller {
     }
 }
 
-fn check_size(name: &str, json: &str, most: u32) -> Result<()> {
-    let bytes = json.len();
+fn check_size(name: &str, bytes: usize, most: u32) -> Result<()> {
     if bytes <= most as usize {
         return Ok(());
     }

@@ -26,7 +26,7 @@ pub(crate) enum Exporter {
 const CONTRACT_TYPES: (&str, &str) =
     ("althing:contract/types@0.1.0", "crate::bindings::althing::contract::types");
 
-pub(crate) const ALL: [Bindings; 12] = [
+pub(crate) const ALL: [Bindings; 13] = [
     Bindings {
         file: "sdk/rust/src/bindings/contract.rs",
         folder: Some("contract"),
@@ -138,6 +138,22 @@ pub(crate) const ALL: [Bindings; 12] = [
             ("althing:extension/host@1.0.0/level", "crate::log::Level"),
             ("althing:extension/events@1.0.0/progress", "crate::extension::Progress"),
         ],
+    },
+    Bindings {
+        file: "sdk/rust/src/bindings/requests.rs",
+        folder: Some("extension"),
+        inline: Some(
+            "
+            package althing:sdk;
+
+            world requests {
+                export althing:extension/requests@1.0.0;
+            }
+        ",
+        ),
+        world: "althing:sdk/requests",
+        exporter: Exporter::Guest("althing_sdk::bindings::requests"),
+        with: &[],
     },
     Bindings {
         file: "sdk/rust/src/bindings/task.rs",

@@ -1,7 +1,10 @@
 //! End-to-end tests of Python and JavaScript extensions, from `althing extension new` to running on a node.
 //!
-//! Each language builds one component: the template plus a tour of the SDK. Building and compiling an interpreter is
+//! Each language builds one component: both templates and a tour of the SDK. Building and compiling an interpreter is
 //! slow, so both results are cached in `target/` until the sources change.
+
+#[path = "../../sdk/pinboard.rs"]
+mod pinboard;
 
 use althing_harness::{User, until};
 use serde_json::json;
@@ -57,6 +60,13 @@ fn build(user: &User, language: &Language) -> String {
     fs::copy(ours.join(tour_test), dir.join("tests").join(tour_test)).unwrap();
     edit(&dir.join("althing.toml"), |text| format!("topics = ['news']\n{text}{MORE_MANIFEST}"));
 
+    let web = user.path("pinboard");
+    let web_at = web.to_str().unwrap();
+    user.json(&["extension", "new", "pinboard", "--web", "--lang", name, "--dir", web_at]);
+    assert_eq!(user.json(&["test", "--unit", web_at])["passed"], true);
+    fs::copy(web.join(format!("app.{ending}")), dir.join(format!("pinboard.{ending}"))).unwrap();
+    edit(&dir.join("althing.toml"), |text| [text, pinboard::MANIFEST].concat());
+
     assert_eq!(user.json(&["test", "--unit", at])["passed"], true);
     let out = kept(&format!("extensions/{name}"));
     let built = user.json(&["build", at, "--out", out.to_str().unwrap()]);
@@ -67,7 +77,7 @@ fn build(user: &User, language: &Language) -> String {
 fn check(language: &Language) {
     let user = User::new();
     let component = build(&user, language);
-    let _node = user.up();
+    let (_node, ready) = user.up_with(&[]);
     let put = |key: &str| user.json(&["kv", "put", key, "a löaf of bread -"]);
     let logged = |words: &str| {
         until(words, || {
@@ -78,6 +88,7 @@ fn check(language: &Language) {
     user.json(&["extension", "install", &component, "--grant", "all"]);
     logged("/notes/old: 4 words");
     assert_eq!(user.says(&["sidecar", "get", "/notes/old", "words.txt"]).trim(), "4");
+    pinboard::check(&user, ready["address"].as_str().unwrap(), "mine");
 
     put("/notes/tour");
     logged("the tour is over");

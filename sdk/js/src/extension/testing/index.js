@@ -3,7 +3,9 @@
 import { enter } from "../../host.js";
 import { Client } from "../client.js";
 import { begin, deliver, end } from "../life.js";
+import { serve } from "../serve.js";
 import { inlined, run } from "./operations.js";
+import { requestOf } from "./request.js";
 import { folder, refusal, Tree, timeUs } from "./tree.js";
 
 /** The writer of the changes that `MockHost.owner` makes. */
@@ -54,6 +56,15 @@ export class MockHost {
 
   stop(extension) {
     this.#logging(() => end(extension));
+  }
+
+  request(kind, method, target, options = {}) {
+    const { limits } = this.client.config;
+    const request = requestOf(method, target, options);
+    within("payload", request.body, limits.payload_bytes_max);
+    const response = this.#logging(() => serve(kind, this.client, request));
+    within("reply", response.body, limits.reply_bytes_max);
+    return response;
   }
 
   emit(event) {

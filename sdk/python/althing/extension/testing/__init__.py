@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, replace
 from fnmatch import fnmatchcase
-from typing import Any, TypeVar
+from typing import Any, AnyStr, TypeVar
+from urllib.parse import quote, urlencode
 
 from althing._errors import Error, Kind
 from althing._host import enter
@@ -29,8 +30,10 @@ from althing.extension._life import (
     start,
     stop,
 )
+from althing.extension._serve import serve
 from althing.extension.testing._operations import Operations
 from althing.extension.testing._tree import Json, folder, time_us
+from althing.extension.web import Request, Response
 from althing.testing._imports import as_in_component
 
 __all__ = ["OWNER", "MockHost"]
@@ -101,6 +104,42 @@ class MockHost:
         """Runs ``cleanup``."""
         with self._logging(), as_in_component(type(extension)):
             stop(extension)
+
+    def request(
+        self,
+        kind: type[Extension],
+        method: str,
+        target: str,
+        *,
+        visitor: str = "owner",
+        hook: str | None = None,
+        headers: Mapping[str, str] | None = None,
+        body: bytes = b"",
+        json: Any = None,
+        form: Mapping[str, str] | None = None,
+    ) -> Response:
+        """Sends a request to a fresh instance. Raises if the handler fails or a body is too large.
+
+        ``hook`` replaces the visitor. Give at most one of ``body``, ``json`` and ``form``.
+        """
+        given = (headers or {}).items()
+        sent = [(name, value) for name, value in given if not name.lower().startswith("althing-")]
+        if hook is None:
+            sent.append(("althing-visitor", quote(visitor)))
+        else:
+            sent.append(("althing-hook", quote(hook)))
+        if json is not None:
+            body = payload_of(json).encode()
+            sent.append(("content-type", "application/json"))
+        elif form is not None:
+            body = urlencode(form).encode()
+            sent.append(("content-type", "application/x-www-form-urlencoded"))
+        limits = self.client.config.limits
+        request = Request(method, target, sent, _within("payload", body, limits.payload_bytes_max))
+        with self._logging(), as_in_component(kind):
+            response = serve(kind, self.client, request)
+        _within("reply", response.body, limits.reply_bytes_max)
+        return response
 
     def emit(self, event: Event) -> None:
         """Adds an event behind the waiting ones."""
@@ -193,8 +232,8 @@ class MockHost:
         return _within("reply", payload_of(output), config.limits.reply_bytes_max)
 
 
-def _within(name: str, text: str, most: int) -> str:
-    size = len(text.encode())
+def _within(name: str, text: AnyStr, most: int) -> AnyStr:
+    size = len(text.encode() if isinstance(text, str) else text)
     if size > most:
         raise Error(
             f"{name}: has {size} bytes, and limits.{name}_bytes_max is {most}", Kind.INVALID

@@ -2,8 +2,13 @@
 
 import { log, optional, textOf, toBase64 } from "althing/extension";
 import Counter from "./counter.js";
+import Board from "./pinboard.js";
 
 export default class Tourist extends Counter {
+  onRequest(request) {
+    return new Board(this.client).onRequest(request);
+  }
+
   onEvent(event) {
     const { client } = this;
     if (event.path === "/notes/tour") {

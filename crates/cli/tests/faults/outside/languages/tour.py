@@ -7,9 +7,10 @@ from althing import log
 from althing.extension import Change, Client, Error, Event, Progress, Published, optional
 
 from counter import Counter
+from pinboard import Board
 
 
-class Tourist(Counter):
+class Tourist(Counter, Board):
     def on_event(self, event: Event) -> Progress:
         match event:
             case Change(path="/notes/tour"):

@@ -8,6 +8,7 @@ use crate::{
     checkout::{at, cargo, lock, package_source, root},
     command::run,
     counts::Runner,
+    foreign,
     tools::{self, Tool},
 };
 use std::{
@@ -44,6 +45,9 @@ pub(crate) fn expand(names: &[&str]) -> Result<Vec<String>> {
 /// Builds one project, such as `guests/counter`.
 pub(crate) fn build_one(althing: &Path, project: &str) -> Result<PathBuf> {
     let project = project.trim_end_matches('/');
+    if let Some(app) = foreign::named(project) {
+        return app.build();
+    }
     if !package_source(project).join("althing.toml").is_file() {
         return Err(format!("{project} is not a project; name a folder like guests/counter"));
     }
@@ -65,6 +69,9 @@ pub(crate) fn build_one(althing: &Path, project: &str) -> Result<PathBuf> {
 
 /// The compiler for the language of `project`.
 pub(crate) fn compiler(project: &str) -> &'static Tool {
+    if let Some(app) = foreign::named(project) {
+        return app.compiler;
+    }
     let marks =
         [("Cargo.toml", &tools::RUST_WASM), ("app.py", &tools::PYTHON), ("app.js", &tools::NODE)];
     let found = marks.into_iter().find(|(file, _)| package_source(project).join(file).is_file());

@@ -12,6 +12,7 @@ mod command;
 mod counts;
 mod cross;
 mod dist;
+mod foreign;
 mod fuzz;
 mod guests;
 mod plugins;

@@ -26,6 +26,7 @@ pub(super) const ALL: &[&Step] = &[
     &CLUSTER,
     &FILES,
     &EXTENSIONS,
+    &APPS,
     &MANUAL,
     &SENSORS,
     &JOBS,
@@ -130,6 +131,10 @@ const EXTENSIONS: Step =
             ],
         );
 
+const APPS: Step = suite("slow tests: apps", &[part("faults", "apps::")])
+    .guests(&["foreign/axum", "foreign/hello", "foreign/python", "foreign/hono"])
+    .optional(8, &["*/apps*", "crates/features/extensions", "crates/cli/tests/foreign"]);
+
 const MAIL: Step =
     suite("slow tests: mail", &[part("faults", "outside::mail::"), part("manual", "mail")])
         .after(&[&BUILD_PROGRAMS])
@@ -212,7 +217,7 @@ const S3: Step = tests("s3", s3::test)
 const BENCH: Step = tests("bench, a glimpse", workspace::bench)
     .after(&[&BUILD_PROGRAMS])
     .guests(guests::ALL)
-    .needs(&[UTILITIES, MODELS, DOVECOT, S3_CLIENTS])
+    .needs(&[UTILITIES, MODELS, DOVECOT, S3_CLIENTS, tools::RUST_WASI])
     .optional(9, &["verify/bench"]);
 
 const CLIENTS: Step = tests("clients", clients::test)

@@ -7,7 +7,7 @@ use crate::{
     checkout::{cargo, root},
     command::{output, works},
     counts::Tested,
-    guests, plugins,
+    foreign, guests, plugins,
     tools::{conda, rust},
 };
 use std::{env, path::PathBuf, process::Command};
@@ -32,6 +32,8 @@ const IMPURE: &[(&str, &str)] = &[
 pub(super) fn format() -> Result<Tested> {
     untested(cargo().args(["fmt", "--all", "--check"]))?;
     untested(guests::native_cargo().args(["fmt", "--check"]))?;
+    let axum_app = root().join(foreign::SOURCES).join("axum");
+    untested(cargo().args(["fmt", "--check"]).current_dir(axum_app))?;
     untested(cargo().args(["fmt", "--check", "--manifest-path", EXTISM]))
 }
 

@@ -5,7 +5,7 @@ use crate::{
     Result, browser,
     checkout::{build_programs, cargo, debug_althing, target_dir},
     counts::{Runner, Tested},
-    guests,
+    foreign, guests,
     tools::rust,
 };
 use std::{process::Command, thread};
@@ -66,6 +66,7 @@ pub(super) fn page() -> Result<Tested> {
 
 /// Runs every benchmark once at minimal scale. This checks that they work, not their results.
 pub(super) fn bench() -> Result<Tested> {
+    foreign::build_for_bench()?;
     let mut bench = Command::new(target_dir().join("debug/althing-bench"));
     // Use normal priority, so that concurrent tests do not starve the nodes' compiler and OCR.
     bench.env("ALTHING_NODE_BACKGROUND_NICENESS", "0").env("ALTHING_AI_OCR_NICENESS", "0");

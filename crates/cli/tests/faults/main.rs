@@ -9,6 +9,7 @@
 //! Tests fail if they need root or a tool that is unavailable. `cargo xtask test --slow` skips and lists them.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
+mod apps;
 mod behind;
 mod capsules;
 mod care;

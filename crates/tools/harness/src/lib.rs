@@ -6,6 +6,7 @@
 //! | commands against one node | [`House`] |
 //! | nodes that are killed, paused or upgraded | [`Machine`], and [`Cluster`] for several |
 //! | network partitions | [`Network`] |
+//! | web apps and webhooks | [`web::WebClient`] |
 //! | a page of the manual | [`page::follow`] |
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a panic fails the test")]
 #![allow(missing_docs, reason = "only our own tests use this crate")]
@@ -23,6 +24,7 @@ mod running;
 mod switch;
 mod user;
 mod wait;
+pub mod web;
 
 pub use cluster::{Cluster, SHORT_LOG};
 pub use generated::assert_current;

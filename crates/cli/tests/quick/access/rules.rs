@@ -58,7 +58,7 @@ impl Rules {
         self.is(person, "role:reader")
     }
 
-    fn is(&self, person: &str, subject: &str) -> bool {
+    pub(super) fn is(&self, person: &str, subject: &str) -> bool {
         self.people.contains(person)
             && (subject == person || self.roles.contains(&(person.into(), subject.into())))
     }

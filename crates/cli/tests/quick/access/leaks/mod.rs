@@ -1,10 +1,11 @@
-//! Randomised test for data leaks. Generates users, grants and expiries, and embeds a marker in every name, value, file
-//! and picture. It moves, deletes and destroys files, renames shared folders, reuses names, takes snapshots and
+//! Randomised test for data leaks. Generates users, grants and expiries, and embeds a marker in every name, value, file,
+//! picture and app. It moves, deletes and destroys files, renames shared folders, reuses names, takes snapshots and
 //! truncates the log, then tries every request with every token. Paths come in both Unicode forms.
 //!
 //! Invariant: a marker is only returned to callers that [`Rules`] allows. `ALTHING_MODEL_SEED` sets the first seed, and
 //! `ALTHING_MODEL_SECONDS` sets how long to keep trying further seeds.
 
+mod apps;
 mod sharing;
 
 use super::{
@@ -96,6 +97,7 @@ struct Run {
     /// The files that are written in NFD. The model knows only their composed paths.
     from_a_mac: BTreeSet<String>,
     snapshots: Vec<String>,
+    sessions: Vec<apps::Session>,
     /// The index to start reading the log from.
     after_cut: u64,
 }
@@ -142,6 +144,7 @@ impl Run {
             words: Vec::new(),
             from_a_mac: BTreeSet::new(),
             snapshots: Vec::new(),
+            sessions: Vec::new(),
             after_cut: 0,
         }
     }
@@ -149,6 +152,7 @@ impl Run {
     fn play(&mut self, sharing: Sharing) {
         self.add_member("household");
         self.add_member("reader");
+        self.install_apps();
         let early = self.plant_file(OPEN);
         self.remove(&early);
         for round in 0..ROUNDS {
@@ -165,6 +169,7 @@ impl Run {
                     self.note_witnesses();
                 }
                 self.delete();
+                self.sign_in_to_apps();
             }
             self.take_snapshot();
             self.move_file();
@@ -178,6 +183,8 @@ impl Run {
         // The newest token has the widest grant, but no access to history.
         self.add_member("household");
         self.note_witnesses();
+        self.plant_in_apps();
+        self.sign_in_to_apps();
         for folder in FOLDERS.into_iter().chain([""]) {
             self.home.does(&format!("kv put {folder}/end {}", end_of(folder)));
         }
@@ -509,7 +516,7 @@ impl Run {
     }
 
     fn check(&self) {
-        let mut faults = Vec::new();
+        let mut faults = self.app_faults();
         for (name, finds) in self.probe(|probe| probe.read()) {
             faults.extend(self.leaks(name, &finds, |it| self.may_see(name, it)));
             for (number, Planted { path, state, .. }) in self.planted.iter().enumerate() {

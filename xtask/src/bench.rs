@@ -4,7 +4,7 @@ use crate::{
     Result,
     checkout::{cargo, root, target_dir},
     command::run,
-    guests,
+    foreign, guests,
     test::promises,
     tools::{self, model},
 };
@@ -44,10 +44,13 @@ pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     if let Err(reason) = model::provide() {
         eprintln!("no models for the sections extensions and receipts: {reason}");
     }
-    if measures(args, &["aims", "programs", "z"])
+    if measures(args, &["aims", "apps", "A"]) {
+        foreign::build_for_bench()?;
+    }
+    if measures(args, &["aims", "programs", "z", "apps", "A"])
         && let Err(reason) = install_peers()
     {
-        eprintln!("workerd and Restate could not be installed for the section programs: {reason}");
+        eprintln!("workerd and Restate could not be installed to compare with: {reason}");
     }
     let mut bench = Command::new(release.join("althing-bench"));
     run(bench.arg("--guests").arg(guests::out()).args(args))

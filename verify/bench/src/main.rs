@@ -9,6 +9,7 @@
 //!
 //! ```text
 //!   programs   z  a durable counter in each language, vs. workerd and Restate
+//!   apps       A  a web app vs. `wasmtime serve`, and its durable counter vs. workerd
 //!   keys-3     u  signed puts to three nodes, vs. etcd
 //!   keys-1     h  the same to one node
 //!   tokens     p  puts by token over HTTP and gRPC, vs. etcd
@@ -98,7 +99,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Section letters that `aims` expands to.
-const AIMS: &str = "zuhpvwxyf";
+const AIMS: &str = "zAuhpvwxyf";
 
 /// Letters and names of the sections.
 const SECTIONS: &[(char, &str)] = &[
@@ -128,6 +129,7 @@ const SECTIONS: &[(char, &str)] = &[
     ('x', "beside"),
     ('y', "restore"),
     ('z', "programs"),
+    ('A', "apps"),
     ('T', "tiles"),
     ('L', "timeline"),
 ];
@@ -138,8 +140,8 @@ const SECTIONS: &[(char, &str)] = &[
 struct Args {
     #[command(subcommand)]
     task: Option<Task>,
-    /// The sections to run, by name or as letters like `abh`: aims (or its parts programs, keys-3,
-    /// keys-1, tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
+    /// The sections to run, by name or as letters like `abh`: aims (or its parts programs, apps,
+    /// keys-3, keys-1, tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
     /// contracts, cluster, actors, drivers, watch, capsules, extensions, jobs, placement, backup,
     /// tiles, house, timeline [default: all]
     #[arg(hide_default_value = true)]
@@ -321,6 +323,7 @@ fn run(args: &Args) -> Result<()> {
     type Section = fn(&mut Bench) -> Result<()>;
     let order: &[(&str, Section)] = &[
         ("z", programs::run),
+        ("A", programs::apps::run),
         ("u", keys::three),
         ("h", keys::one),
         ("p", tokens::run),

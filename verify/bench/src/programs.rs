@@ -1,6 +1,7 @@
 //! (z) Programs: a durable counter over HTTP on one node, compared with workerd and Restate. Also measures how much the
 //! callers of a slow program affect a lone key writer.
 
+pub(crate) mod apps;
 mod caller;
 mod ours;
 mod peers;

@@ -53,6 +53,12 @@ impl Request {
         Self { head, body }
     }
 
+    /// A request without a body. `headers` are complete lines, and include the host.
+    pub(super) fn empty(path: &str, headers: &str) -> Self {
+        let head = format!("POST {path} HTTP/1.1\r\n{headers}content-length: 0\r\n\r\n");
+        Self { head, body: String::new() }
+    }
+
     pub(super) async fn send(&self, connection: &mut Connection) -> Result<Value> {
         let answer = connection.ask(&self.head, self.body.as_bytes()).await?;
         serde_json::from_slice(answer).context("an answer is not JSON")

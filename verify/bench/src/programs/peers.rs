@@ -20,7 +20,7 @@ use tempfile::TempDir;
 
 const INSTALL: &str = "cargo xtask bench programs";
 
-const WORKERD: &str = "workerd";
+pub(super) const WORKERD: &str = "workerd";
 const WORKERD_THREADED: &str = "workerd with threads";
 const RESTATE: &str = "Restate";
 /// The baselines that count for the goals: those with default settings.
@@ -88,6 +88,19 @@ impl Peers {
             bench.table.note(
                 "Neither workerd nor Restate signs a call, or checks a token. Both keep their program's instance between calls.",
             );
+        }
+        Ok(peers)
+    }
+
+    /// Starts only workerd, with its default settings.
+    pub(super) fn workerd_alone(bench: &mut Bench) -> Result<Self> {
+        let mut peers = Self::prepare(bench, &bench.peers.join("node_modules"))?;
+        if bench.has_peer(peers.modules.join(BINARIES.workerd), INSTALL) {
+            peers.start_workerd(bench, WORKERD, &[])?;
+            bench.table.note(format!(
+                "Beside the app's counter, workerd {} has a Durable Object on SQLite for each client. It keeps its instances, and checks no visitor.",
+                peers.version("workerd")?
+            ));
         }
         Ok(peers)
     }

@@ -3,6 +3,7 @@
 use crate::{api, callers::Callers, visitors};
 use althing_capsules::Capsules;
 use althing_capsules::share::{Link, Positions};
+use althing_extensions::follower_mark;
 use althing_operations::presets::{self, GUEST, member};
 use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
 use althing_protocol::grant::{PRESENT, reservations};
@@ -190,7 +191,8 @@ async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueRequest) -> Re
     } else if ends_us == 0 && path.is_empty() {
         steps.extend(presets::lacking(&grants, &role).iter().map(sys::grant).chain([add(&role)]));
     } else {
-        let copies = presets::copies(&grants, &role, &path, now_us)?;
+        let mut copies = presets::copies(&grants, &role, &path, now_us)?;
+        copies.extend(path.is_empty().then(|| follower_mark(&role)));
         steps.extend(copies.into_iter().map(|grant| presets::giving(&key, ends_us, grant)));
     }
     if let Err(error) = context.submit_each(steps).await {

@@ -70,6 +70,7 @@ pub(crate) fn all(apps: &Arc<Apps>) -> Vec<Operation> {
 }
 
 async fn list(apps: Arc<Apps>, context: Context, _: Nothing) -> Result<AppList> {
+    check_is_person(&apps, &context)?;
     let directory = apps.address.directory();
     let mut listed = Vec::new();
     for app in &apps.all(context.read).await? {
@@ -189,4 +190,43 @@ async fn current(apps: &Apps, name: &str) -> Result<App> {
 
 fn installed(app: &App) -> Installed<'_> {
     Installed { name: &app.name, installation: app.installation }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Site;
+    use althing_address::Address;
+    use althing_extensions::Extensions;
+    use althing_operations::presets::member;
+    use althing_protocol::{Kind, sys};
+    use althing_test_host::{OWNER, TestHost, context};
+    use std::{collections::BTreeSet, time::Duration};
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn only_people_list_apps() {
+        let node = TestHost::new(Vec::new()).with_capsules().node().await;
+        let capsules = node.capsules();
+        let cache = node.dir.path().join("compiled");
+        let extensions = node.add(|it| Extensions::new(it, &capsules, cache, Duration::from_secs(10)));
+        let site = Site {
+            local: ([127, 0, 0, 1], 0).into(),
+            outer_port: 0,
+            is_on_network: false,
+            has_own_certificate: false,
+            names: BTreeSet::new(),
+            configured: Vec::new(),
+        };
+        let apps = node.add(|it| {
+            let address = Address::new(it.clone(), &capsules, None);
+            Apps::new(it, &capsules, &address, &extensions, site)
+        });
+        assert!(list(Arc::clone(&apps), context(&node.realm, OWNER), Nothing {}).await.is_ok());
+
+        let mut extension = context(&node.realm, 2);
+        extension.caller.name = "extension-notes".into();
+        node.submit(sys::role_add(&member(&extension.caller.name, &extension.caller.key))).await;
+        let refusal = list(apps, extension, Nothing {}).await.err();
+        assert_eq!(refusal.map(|error| error.kind), Some(Kind::Denied));
+    }
 }

@@ -46,6 +46,9 @@ pub(crate) fn denial(version: &Version, need: &RequiredGrant) -> Error {
 impl Authority for Acting {
     fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()> {
         fence::check(need)?;
+        if self.version.manifest.http.is_some() {
+            fence::check_app(need)?;
+        }
         let (grants, now_us) = self.realm.grants()?;
         grants.allow(&caller.key, need, now_us).map_err(|_| match grants.is_reserved(need, now_us) {
             true => Error::denied(format!("{need}: an exclusive grant reserves it for others; `althing grants` shows that grant")),

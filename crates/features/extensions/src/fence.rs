@@ -2,7 +2,10 @@
 //!
 //! These are allowlists, so a method added to `sys` later is denied by default.
 
-use crate::http::visitors::{APP, VISIT};
+use crate::http::{
+    keyvalue::layout,
+    visitors::{APP, VISIT},
+};
 use althing_capsules::path::{RESERVED, SCRATCH};
 use althing_outbound::http::place;
 use althing_protocol::{
@@ -26,6 +29,7 @@ const HOOKS: &str = "/.althing/hooks";
 pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
     let is_open = match (need.program.as_str(), need.method.as_str()) {
         (SYS, _) if is_prefix(HOOKS.as_bytes(), &need.path) => false,
+        (SYS, _) if is_prefix(layout::ROOT.as_bytes(), &need.path) => false,
         (SYS, "get" | "get_raw" | "list" | "events") => true,
         (SYS, "status" | "programs" | "members" | "grants" | "log_read" | "sessions") => true,
         (SYS, "put" | "put_raw" | "delete") => !is_prefix(RESERVED.as_bytes(), &need.path),
@@ -46,6 +50,16 @@ pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
         _ => true,
     };
     is_open.then_some(()).ok_or_else(|| closed(need))
+}
+
+/// Rejects what only an extension without `[http]` may do. An app could show it to its visitors.
+pub(crate) fn check_app(need: &RequiredGrant) -> Result<()> {
+    if need.program == SYS && need.method == "log_read" {
+        return Err(Error::denied(format!(
+            "{need}: no grant lets an app read the log, which has the data of other apps; read the keys that it needs instead"
+        )));
+    }
+    Ok(())
 }
 
 fn closed(need: &RequiredGrant) -> Error {

@@ -2,6 +2,7 @@
 
 use crate::{
     Lag, Manifest, State,
+    http::outage::Outage,
     placement::{Duty, lease_name, suits},
     record::{Progress, Record},
 };
@@ -39,18 +40,29 @@ pub(crate) fn of(
     let Some(manifest) = record.active.as_ref().map(|active| &active.manifest) else {
         return Ok((State::Waiting, None, Vec::new()));
     };
+    let mut outages = Outage::all(view, &manifest.name)?;
+    outages.retain(|it| it.run == record.run && members.iter().any(|member| member.id == it.member));
+    let outage =
+        outages.first().map(|it| format!("member {} cannot load the app: {}", it.member, it.reason));
     if record.only_serves() {
-        let state = if record.is_disabled { State::Disabled } else { State::Running };
-        let serving =
-            |it: &v1::Member| InstanceShown { state, ..InstanceShown::of(record, it.id, None) };
-        return Ok((state, None, members.iter().map(serving).collect()));
+        let state = match outage {
+            _ if record.is_disabled => State::Disabled,
+            Some(_) => State::Failing,
+            None => State::Running,
+        };
+        let serving = |member: &v1::Member| {
+            let trouble = outages.iter().find(|it| it.member == member.id).map(|it| it.reason.clone());
+            let progress = Progress { run: record.run, trouble, ..Progress::default() };
+            InstanceShown::of(record, member.id, Some(progress))
+        };
+        return Ok((state, outage, members.iter().map(serving).collect()));
     }
     let suitable: Vec<_> = members.iter().filter(|it| suits(&manifest.placement, it)).collect();
     let words = words(view, manifest, &suitable)?.into_iter();
     let instances =
         Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));
     let trouble = instances.iter().find_map(|instance| instance.trouble.clone());
-    let trouble = trouble.or_else(|| obstacle(node, manifest, &suitable));
+    let trouble = trouble.or_else(|| obstacle(node, manifest, &suitable)).or(outage);
     let state = match trouble {
         _ if record.is_disabled => State::Disabled,
         Some(_) => State::Failing,

@@ -12,6 +12,9 @@ use std::collections::VecDeque;
 pub struct Audit {
     /// The calls, oldest first.
     pub calls: Vec<Called>,
+    /// The members that did not respond, so that their calls are missing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub silent_members: Vec<u64>,
 }
 
 /// A call of an operation. The journal keeps no payload.
@@ -50,7 +53,7 @@ impl Journal {
     }
 
     pub(crate) fn audit(&self) -> Audit {
-        Audit { calls: self.0.lock().iter().cloned().collect() }
+        Audit { calls: self.0.lock().iter().cloned().collect(), silent_members: Vec::new() }
     }
 }
 
@@ -59,6 +62,9 @@ impl Journal {
 pub struct Logs {
     /// The lines, oldest first.
     pub lines: Vec<LogLine>,
+    /// The members that did not respond, so that their lines are missing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub silent_members: Vec<u64>,
 }
 
 /// A line that the extension logged, or that the host logged about it.

@@ -58,6 +58,12 @@ enum Message {
     About(String, Question),
 }
 
+/// The members' parts of a log or journal.
+struct History<T> {
+    parts: Vec<T>,
+    silent_members: Vec<u64>,
+}
+
 /// Successfully test-started instances, by [`Record::run`]. Dropping a sender cancels its expiry timer.
 #[derive(Default)]
 pub(crate) struct Trials(Mutex<HashMap<u64, (Instance, oneshot::Sender<()>)>>);
@@ -108,15 +114,15 @@ impl Extensions {
     }
 
     pub(crate) async fn logs(&self, name: &str, chosen: Option<u64>) -> Result<Logs> {
-        let parts: Vec<Logs> = self.history(name, chosen, Question::Logs).await?;
+        let History { parts, silent_members } = self.history::<Logs>(name, chosen, Question::Logs).await?;
         let lines = parts.into_iter().map(|part| part.lines).collect();
-        Ok(Logs { lines: merge(lines, |line: &LogLine| line.time_us) })
+        Ok(Logs { lines: merge(lines, |line: &LogLine| line.time_us), silent_members })
     }
 
     pub(crate) async fn audit(&self, name: &str, chosen: Option<u64>) -> Result<Audit> {
-        let parts: Vec<Audit> = self.history(name, chosen, Question::Audit).await?;
+        let History { parts, silent_members } = self.history::<Audit>(name, chosen, Question::Audit).await?;
         let calls = parts.into_iter().map(|part| part.calls).collect();
-        Ok(Audit { calls: merge(calls, |call: &Called| call.time_us) })
+        Ok(Audit { calls: merge(calls, |call: &Called| call.time_us), silent_members })
     }
 
     /// Asks one member that runs the extension. Any member may have served an app, so for an app, asks all that respond.
@@ -125,24 +131,31 @@ impl Extensions {
         name: &str,
         chosen: Option<u64>,
         question: Question,
-    ) -> Result<Vec<T>> {
+    ) -> Result<History<T>> {
         // Read locally, since an app's log must explain its failures when the realm has no quorum.
         let record = self.inspect(Freshness::Local, name, |_, view, name| Record::get(view, name));
         if !record.await?.is_some_and(|record| record.is_app()) {
-            return Ok(vec![self.ask(name, chosen, question).await?]);
+            let parts = vec![self.ask(name, chosen, question).await?];
+            return Ok(History { parts, silent_members: Vec::new() });
         }
         let mut members = self.member_ids().await?;
         members.retain(|member| chosen.is_none_or(|chosen| chosen == *member));
         let message = &Bytes::from(encode(&Message::About(name.to_owned(), question)));
         let ask = |member| self.ask_briefly::<T>(member, message, HISTORY_WAIT);
-        let answers: Vec<T> =
-            join_all(members.into_iter().map(ask)).await.into_iter().flatten().collect();
-        if answers.is_empty() {
+        let answers = join_all(members.clone().into_iter().map(ask)).await;
+        let mut history = History { parts: Vec::new(), silent_members: Vec::new() };
+        for (member, answer) in members.into_iter().zip(answers) {
+            match answer {
+                Some(part) => history.parts.push(part),
+                None => history.silent_members.push(member),
+            }
+        }
+        if history.parts.is_empty() {
             return Err(Error::unavailable(format!(
                 "extension {name}: no member that was asked has responded; `althing status` shows the members"
             )));
         }
-        Ok(answers)
+        Ok(history)
     }
 
     /// Has the members compile an app's next version while the old one still answers. A member that fails to do so
@@ -282,7 +295,7 @@ impl PeerService for Extensions {
                 Question::Audit => encode(&shared_state.journal.audit()),
                 Question::Logs => {
                     let lines = shared_state.lines.last(usize::MAX).into_iter();
-                    encode(&Logs { lines: lines.map(Into::into).collect() })
+                    encode(&Logs { lines: lines.map(Into::into).collect(), silent_members: Vec::new() })
                 }
                 Question::Compile(version) => {
                     let compile = async {

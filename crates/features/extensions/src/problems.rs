@@ -44,7 +44,10 @@ pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
         let remedy = "Check its calls, then correct, reload or disable it.";
         problem("sends too much", &reason, remedy, &format!("audit {name}"))
     } else if extension.state == State::Failing {
-        let reason = "Its events are waiting, and the nodes keep trying.";
+        let reason = match extension.active.as_ref().is_some_and(|it| it.http.is_some()) {
+            true => "A machine cannot answer its visitors, or cannot handle its events.",
+            false => "Its events are waiting, and the nodes keep trying.",
+        };
         problem("is failing", reason, "Check the reason.", &format!("list {name}"))
     } else if extension.skipped > 0 {
         let reason = "It trapped or exceeded a limit while handling them.";

@@ -3,7 +3,7 @@
 use crate::{
     Http, Limits, Manifest, Permit,
     api::AppDataUsage,
-    http::keyvalue::layout,
+    http::{keyvalue::layout, outage::Outage},
     limits::MANIFEST_BYTES_MAX,
     permit::{self, GrantRequest},
     schedule::{ScheduleCursors, ZonedSchedule},
@@ -89,10 +89,10 @@ impl Version {
     }
 
     fn inheritance(&self, stored: AppDataUsage) -> String {
+        let name = &self.manifest.name;
         format!(
-            "It inherits the data of an earlier app named {} ({}). To start empty, choose another name, or \
-             first call action:extension.erase.v1.",
-            self.manifest.name,
+            "It inherits the data of an earlier app named {name} ({}). To start empty, choose another name, or \
+             first run `althing extension erase {name}`.",
             counted(stored.keys, "key")
         )
     }
@@ -115,7 +115,7 @@ pub(crate) struct Record {
     /// The log index at which the record was created.
     #[serde(skip)]
     pub(crate) created: u64,
-    /// The keys of per-member progress. They are deleted with the extension.
+    /// The keys of per-member progress and outages. They are deleted with the extension.
     #[serde(skip)]
     pub(crate) member_keys: Vec<String>,
     /// The data under this name when the record was read. It outlives the extension.
@@ -129,10 +129,12 @@ impl Record {
         let key = format!("{RECORDS}{name}");
         let Some(stored) = kv::get(view, &key)? else { return Ok(None) };
         let member_keys = Progress::of_members(view, name)?.into_keys();
+        let member_keys = member_keys.map(|member| Progress::key(name, Some(member)));
+        let outage_keys = Outage::all(view, name)?.into_iter().map(|it| Outage::key(name, it.member));
         Ok(Some(Self {
             revision: stored.modify,
             created: stored.create,
-            member_keys: member_keys.map(|member| Progress::key(name, Some(member))).collect(),
+            member_keys: member_keys.chain(outage_keys).collect(),
             // A damaged count must not keep the owner from disabling the app and erasing its data.
             stored: layout::usage(view, name).ok().filter(|usage| usage.keys > 0),
             ..decode(&key, &stored.value)?
@@ -214,7 +216,9 @@ impl Record {
             old.versions().filter(|old| self.versions().all(|kept| kept.image != old.image));
         let mut change =
             unused.fold(Change::default(), |change, old| change.delete(&old.component_path()));
-        if self.active.is_none() {
+        // No cursor advances while an app only serves. Resuming from an earlier one would replay stale events.
+        let starts_afresh = old.only_serves() && !self.only_serves();
+        if self.active.is_none() || starts_afresh {
             change = change.delete(&Progress::key(name, None));
             change = old.member_keys.iter().fold(change, |change, key| change.delete(key));
         }

@@ -104,6 +104,9 @@ pub struct VersionShown {
     /// Present if it is an app.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub http: Option<Http>,
+    /// Whether it imports `wasi:keyvalue`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_storage: bool,
     /// The nodes on which it may run.
     #[serde(default)]
     pub placement: Placement,
@@ -166,6 +169,14 @@ impl Extensions {
 }
 
 impl Extension {
+    /// Whether the staged version would get stored data that no active version uses.
+    pub fn inherits_data(&self) -> bool {
+        let stores = |version: &VersionShown| version.has_storage;
+        self.stored.is_some()
+            && self.staged.as_ref().is_some_and(stores)
+            && !self.active.as_ref().is_some_and(stores)
+    }
+
     fn of(
         node: &NodeContext,
         capsules: &Capsules,
@@ -232,6 +243,7 @@ impl VersionShown {
         let requests = asked.into_iter().map(request).collect();
         Self {
             id: kept.id(),
+            has_storage: kept.has_storage,
             version,
             description,
             image,

@@ -63,10 +63,8 @@ pub(super) fn complete(
 /// Whether to ask before activating the staged version. Its manifest says only what the owner typed, but the owner may
 /// not know that its publisher has changed, or that it inherits a removed app's data.
 pub(super) fn needs_approval(extension: &Extension) -> bool {
-    match &extension.active {
-        Some(old) => extension.staged.as_ref().is_some_and(|new| new.publisher != old.publisher),
-        None => extension.stored.is_some(),
-    }
+    let versions = extension.active.as_ref().zip(extension.staged.as_ref());
+    extension.inherits_data() || versions.is_some_and(|(old, new)| new.publisher != old.publisher)
 }
 
 fn replace_if_given(list: &mut Vec<String>, given: &[String]) {
@@ -87,10 +85,11 @@ fn check_replaces(package: &Package, installed: &Extension) -> Result<()> {
                  another name with --name, or upgrade it with --manifest FILE"
             )));
         }
-        if old.version != *file && package.origin == Origin::FileName {
+        // A file's name proves nothing: many toolchains call their output app.wasm.
+        if old.image != package.hash.to_string() && package.origin == Origin::FileName {
             return Err(Error::conflict(format!(
-                "extension {name} is already installed from {}; choose another name with --name, or \
-                 install with `--name {name}` to let {file} take over its data and grants",
+                "extension {name} is already installed from a different component ({}); choose another name with --name, or \
+                 install with `--name {name}` to let {file} take over its data, grants, visitors and webhooks",
                 old.version
             )));
         }
@@ -123,7 +122,7 @@ mod tests {
             "settings": {"currency": "EUR", "theme": "dark"},
             "active": {
                 "id": "", "version": version, "description": "", "image": "", "events": [],
-                "limits": {}, "requests": [],
+                "limits": {}, "has_storage": true, "requests": [],
                 "http": {"visitors": ["role:household"], "hooks": ["/ring"]},
             },
         }))
@@ -142,15 +141,15 @@ mod tests {
 
     #[test]
     fn a_new_build_keeps_what_is_not_given_again() {
-        let kept = json!(replacing("shop.wasm", "").unwrap());
+        let kept = json!(replacing("shop.wasm", "--name shop").unwrap());
         assert_eq!(kept["http"], json!({"visitors": ["role:household"], "hooks": ["/ring"]}));
         assert_eq!(kept["settings"], json!({"currency": "EUR", "theme": "dark"}));
 
-        let flags = "--visitors none --hook /a --hook /b --set size=2 --unset theme";
+        let flags = "--name shop --visitors none --hook /a --hook /b --set size=2 --unset theme";
         let changed = json!(replacing("shop.wasm", flags).unwrap());
         assert_eq!(changed["http"], json!({"hooks": ["/a", "/b"]}));
         assert_eq!(changed["settings"], json!({"currency": "EUR", "size": "2"}));
-        assert_eq!(replacing("shop.wasm", "--hook ring").unwrap_err().kind, Kind::Invalid);
+        assert_eq!(replacing("shop.wasm", "--name shop --hook ring").unwrap_err().kind, Kind::Invalid);
     }
 
     #[test]
@@ -169,7 +168,7 @@ mod tests {
 
     #[test]
     fn an_unrelated_extension_is_not_replaced() {
-        for (version, flags) in [("0.1.0", ""), ("0.1.0", "--name shop"), ("other.wasm", "")] {
+        for (version, flags) in [("0.1.0", ""), ("0.1.0", "--name shop"), ("shop.wasm", "")] {
             assert_eq!(replacing(version, flags).unwrap_err().kind, Kind::Conflict, "{version}");
         }
         assert_eq!(replacing("other.wasm", "--name shop").unwrap().version, "shop.wasm");

@@ -1,7 +1,10 @@
 //! Asks the owner for consent. The answers come from flags or stdin.
 
 use super::named;
-use crate::{output::preview, output::printable, values::file_error};
+use crate::{
+    output::{Output, preview, printable},
+    values::file_error,
+};
 use althing_extensions::{Extension, Permit, RequestShown, VersionShown};
 use althing_protocol::{Error, Result};
 use std::io::{IsTerminal as _, stdin};
@@ -15,7 +18,7 @@ pub(super) struct Answers {
     /// Do not ask; allow all requests, none, or the requests with these numbers, like 1,3
     #[arg(long, value_name = "all|none|N", value_parser = choice)]
     grant: Option<Choice>,
-    /// With --grant: run an upgrade despite a new publisher or visitor, higher limits or a refused request
+    /// With --grant: accept inherited data, a new publisher or visitor, higher limits or a refused request
     #[arg(long, requires = "grant")]
     yes: bool,
 }
@@ -52,6 +55,7 @@ impl Answers {
     /// Asks for consent to run `staged`. Returns the approved grants, or `None` if the version remains pending.
     pub(super) fn to_version(
         &self,
+        out: Output,
         extension: &Extension,
         staged: &VersionShown,
     ) -> Result<Option<Vec<Permit>>> {
@@ -66,7 +70,7 @@ impl Answers {
         }
         let Some(grants) = self.to_requests(staged)? else { return Ok(None) };
         let doubts = |active| !changes.is_empty() || lacks_new_grant(active, staged, &grants);
-        let is_doubtful = extension.active.as_ref().is_some_and(doubts);
+        let is_doubtful = extension.inherits_data() || extension.active.as_ref().is_some_and(doubts);
         let may_run = match is_asked {
             // Always prompt at least once.
             true if is_doubtful || open(staged).next().is_none() => {
@@ -74,6 +78,10 @@ impl Answers {
             }
             _ => !is_doubtful || self.yes,
         };
+        // For a version that stays pending, the caller prints all that it waits for.
+        if may_run && !is_asked {
+            changes.iter().for_each(|sentence| out.note(sentence));
+        }
         Ok(may_run.then_some(grants))
     }
 

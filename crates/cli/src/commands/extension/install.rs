@@ -41,8 +41,9 @@ requests runs without asking. If an answer is missing, the version is left pendi
 A build runs the code of a project outside the sandbox. From strangers, accept only packages.
 
 A wasi:http component needs no manifest. It becomes an app that is named after its file, has no
-grants, and is open only to owners. --set adds a value for wasi:config, and --unset removes one. A
-new build keeps the data and grants. It keeps visitors, hooks and settings unless you give new ones.
+grants, and is open only to owners. --set adds a value for wasi:config, and --unset removes one.
+To replace it with a new build, give its name with --name. That build gets the data and grants, and
+also the visitors, hooks and settings unless you give new ones.
 
 Examples:
   althing extension install receipts
@@ -87,10 +88,9 @@ impl Choices {
     }
 
     /// Adapts the choices to the staged version of a bare component.
-    fn for_bare(&self, extension: &Extension, out: Output) -> Self {
+    fn for_bare(&self, extension: &Extension) -> Self {
         let mut answers = self.answers.clone();
         if !bare::needs_approval(extension) {
-            extension.cautions.iter().for_each(|sentence| out.note(sentence));
             answers = answers.approving();
         }
         // The settings to unset are no longer in the manifest.
@@ -161,7 +161,7 @@ pub(super) async fn bring(
     }
     let staged = stage(remote, package, &manifest).await?;
     let choices =
-        if package.is_bare() { choices.for_bare(&staged, remote.out) } else { choices.clone() };
+        if package.is_bare() { choices.for_bare(&staged) } else { choices.clone() };
     let decided = decide(remote, staged, &choices).await;
     // Discard a failed version so that it is not left pending, except after a conflict, when a different version may be
     // staged.
@@ -216,7 +216,7 @@ pub(super) async fn decide(
 ) -> Result<Extension> {
     let Some(staged) = &extension.staged else { return Ok(extension) };
     let settings = choices.settings();
-    let Some(grants) = choices.answers.to_version(&extension, staged)? else {
+    let Some(grants) = choices.answers.to_version(remote.out, &extension, staged)? else {
         extension.waits_for.iter().for_each(|sentence| remote.out.note(sentence));
         if !settings.is_empty() {
             remote.out.note("the settings were not changed; give them again with your answer");

@@ -19,7 +19,7 @@ pub(crate) struct Journal {
     /// Number of recent lines to show
     #[arg(short = 'n', long, default_value_t = 100, value_name = "LINES")]
     lines: usize,
-    /// Ask the instance on this member [default: any member that runs the extension]
+    /// Ask the instance on this member [default: any that runs it; for an app, all]
     #[arg(long, value_name = "ID")]
     member: Option<u64>,
 }
@@ -37,6 +37,7 @@ pub(crate) struct LogsArgs {
 pub(super) async fn audit(context: &Context, args: &Journal) -> Outcome {
     let input = InstanceInput { name: args.name.clone(), member: args.member };
     let mut audit = context.remote().await?.send(EXTENSION_AUDIT, &input).await?;
+    note_silent(context.out, &audit.silent_members);
     audit.calls.drain(..audit.calls.len().saturating_sub(args.lines));
     context.out.show(&audit, || {
         Columns::of(audit.calls.iter())
@@ -69,6 +70,14 @@ pub(super) async fn logs(
     }
 }
 
+fn note_silent(out: Output, members: &[u64]) {
+    for member in members {
+        out.note(&format!(
+            "member {member} did not respond, so its part is missing; `althing status` shows the members"
+        ));
+    }
+}
+
 fn print(out: Output, lines: &[LogLine]) -> Outcome {
     lines.iter().try_for_each(|line| {
         let LogLine { time_us, level, text } = line;
@@ -81,11 +90,12 @@ pub(in crate::commands) struct Tail {
     name: String,
     member: Option<u64>,
     seen: BTreeSet<Hash>,
+    silent_members: Vec<u64>,
 }
 
 impl Tail {
     pub(in crate::commands) fn new(name: &str) -> Self {
-        Self { name: name.to_owned(), member: None, seen: BTreeSet::new() }
+        Self { name: name.to_owned(), member: None, seen: BTreeSet::new(), silent_members: Vec::new() }
     }
 
     /// Prints up to `wanted` of the latest new lines.
@@ -95,7 +105,14 @@ impl Tail {
         wanted: usize,
     ) -> Outcome {
         let input = InstanceInput { name: self.name.clone(), member: self.member };
-        let Logs { lines } = remote.send(EXTENSION_LOGS, &input).await?;
+        let Logs { lines, silent_members } = remote.send(EXTENSION_LOGS, &input).await?;
+        if silent_members != self.silent_members {
+            note_silent(remote.out, &silent_members);
+            if remote.out.json() {
+                remote.out.item(&json!({ "silent_members": silent_members }), String::new)?;
+            }
+            self.silent_members = silent_members;
+        }
         let lines = self.unseen(lines);
         print(remote.out, &lines[lines.len().saturating_sub(wanted)..])
     }

@@ -5,7 +5,7 @@ use crate::{commands::confirm, prelude::*};
 use althing_extensions::{
     Extension, State, VersionShown,
     api::{
-        EXTENSION_DISCARD, EXTENSION_ERASE, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput,
+        EXTENSION_DISCARD, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput,
         RollbackInput,
     },
 };
@@ -18,7 +18,7 @@ const ID_DIGITS_MIN: usize = 6;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without --to, the extension goes back to the version before the current one. The current version is
-kept, so the same command goes forward again.")]
+kept, so the same command goes forward again. An app gets the visitors and hooks of that version.")]
 pub(crate) struct Rollback {
     /// The extension
     name: String,
@@ -51,6 +51,10 @@ pub(super) async fn rollback(context: &Context, args: &Rollback) -> Outcome {
     let name = &args.name;
     let before = find(&remote, name).await?;
     let to = target(&before, args.to.as_deref())?;
+    let current = before.active.as_ref().and_then(|active| active.http.as_ref());
+    for sentence in to.http.iter().flat_map(|http| http.news(current)) {
+        context.out.note(&sentence);
+    }
     if args.dry_run {
         let document = json!({ "name": name, "dry_run": true, "from": before.active, "to": to });
         return context.out.show(&document, || format!("{name}: would go back to {}", named(to)));
@@ -117,10 +121,8 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     remote.send(EXTENSION_REMOVE, &NameInput { name: name.into() }).await?;
     if let Some(stored) = stored {
         context.out.note(&format!(
-            "its data ({}) stays; to delete that too, run: althing ops call {} '{}'",
-            counted(stored.keys, "key"),
-            EXTENSION_ERASE.name(),
-            json!({ "name": name })
+            "its data ({}) stays; to delete that too, run: althing extension erase {name}",
+            counted(stored.keys, "key")
         ));
     }
     context.out.show(&document, || format!("{name}: deleted, with {parts}"))

@@ -2,6 +2,7 @@
 
 mod bare;
 mod consent;
+mod data;
 mod grants;
 pub(super) mod install;
 mod journal;
@@ -49,6 +50,9 @@ pub(crate) enum Command {
     /// Re-enable a disabled extension
     Enable(Named),
     Remove(life::Remove),
+    /// List what an app has stored through wasi:keyvalue, even after its removal
+    Data(Named),
+    Erase(data::Erase),
     /// Delete the version awaiting your approval
     Discard(Named),
     Grant(grants::Grant),
@@ -80,6 +84,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Disable(it) => life::switch(context, EXTENSION_DISABLE, it.name).await,
         Command::Enable(it) => life::switch(context, EXTENSION_ENABLE, it.name).await,
         Command::Remove(args) => life::remove(context, &args).await,
+        Command::Data(it) => data::list(context, &it.name).await,
+        Command::Erase(args) => data::erase(context, &args).await,
         Command::Discard(it) => life::discard(context, &it.name).await,
         Command::Grant(args) => grants::grant(context, &args).await,
         Command::Revoke(args) => grants::revoke(context, &args).await,

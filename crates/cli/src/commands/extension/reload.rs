@@ -15,7 +15,7 @@ use crate::{
     context::{Context, Remote},
     exit::Outcome,
     output::printable_lines,
-    package::extension::Package,
+    package::extension::{Origin, Package},
 };
 use althing_extensions::api::{EXTENSION_RELOAD, ReloadInput};
 use althing_packaging::Project;
@@ -87,7 +87,11 @@ fn project(source: &Path) -> Result<Project> {
 
 /// Loads the package and checks that it is installed, so that a typo in the manifest cannot install a new extension.
 async fn package(remote: &Remote, source: &Path, manifest: Option<PathBuf>) -> Result<Package> {
-    let package = Files { manifest, ..Files::default() }.package(remote.out, source).await?;
+    let mut package = Files { manifest, ..Files::default() }.package(remote.out, source).await?;
+    // Unlike `install`, this command can only mean to replace the app of that name.
+    if package.origin == Origin::FileName {
+        package.origin = Origin::ChosenName;
+    }
     check_is_installed(remote, &package.manifest.name).await.map(|()| package)
 }
 

@@ -13,6 +13,7 @@ use crate::{
     values,
 };
 use althing_client::{Endpoint, Token, generate};
+use althing_extensions::follower_mark;
 use althing_node::api::address::{ADDRESS_SHOW, AddressShown};
 use althing_node::outputs::members::MemberShown;
 use althing_operations::{api::ROLE_ADD, presets, sys::RoleInput, text::shell_word};
@@ -109,6 +110,7 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
                 notes.extend(guest::empty_paths(remote, &path, guest::chosen(args)).await);
             } else {
                 grants.extend(presets::copies(&rights.grants, role, &path, now_us)?);
+                grants.extend(path.is_empty().then(|| follower_mark(role)));
             }
         }
         None => {}

@@ -5,6 +5,7 @@
 
 mod bad_input;
 mod components;
+mod inheritance;
 mod members;
 mod sign_in;
 mod versions;

@@ -2,7 +2,13 @@
 
 use super::Sender;
 use crate::{
-    flood::PUBLISH, host_calls::HostCalls, limits::DEVICE_REQUEST_AGE_MAX, permit::DEMAND,
+    api::EVENTS_PUBLISH,
+    fence::{MQTT_PUBLISH, SWITCH_DEMAND},
+    flood::PUBLISH,
+    host_calls::HostCalls,
+    limits::DEVICE_REQUEST_AGE_MAX,
+    permit::DEMAND,
+    record::Version,
 };
 use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
@@ -25,7 +31,7 @@ impl RequestFacts {
 
     /// Checks a call of the operation with the registered name `operation`.
     pub(crate) async fn allow(self, operation: &str, calls: &HostCalls) -> Result<()> {
-        if !matches!(operation, DEMAND | PUBLISH) {
+        if !may_move_device(operation, &calls.code.version) {
             return Ok(());
         }
         // A reload ends an extension's demands. A request that is still draining must not bring one back.
@@ -59,10 +65,34 @@ impl RequestFacts {
     }
 }
 
+/// An app hears its own events, so publishing one counts if `on-event` could turn it into a command.
+fn may_move_device(operation: &str, version: &Version) -> bool {
+    if operation != EVENTS_PUBLISH.name() {
+        return matches!(operation, DEMAND | PUBLISH);
+    }
+    !version.manifest.topics.is_empty()
+        && version.permits().any(|it| matches!(it.method.as_str(), SWITCH_DEMAND | MQTT_PUBLISH))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use althing_protocol::PublicKey;
+
+    #[test]
+    fn an_event_counts_only_if_the_app_could_pass_it_on_to_a_device() {
+        let counts = |topics: &[&str], method: &str| {
+            let permit = serde_json::json!({"program": "node", "method": method, "prefix": "a/b"});
+            let version = serde_json::json!({
+                "manifest": {"name": "valve", "topics": topics},
+                "image": "",
+                "asked": [{"reason": "", "permits": [permit]}],
+            });
+            may_move_device(EVENTS_PUBLISH.name(), &serde_json::from_value(version).unwrap())
+        };
+        assert!(counts(&["tap"], SWITCH_DEMAND));
+        assert!(!counts(&[], SWITCH_DEMAND) && !counts(&["tap"], "events_publish"));
+    }
 
     #[tokio::test(start_paused = true)]
     async fn only_a_deliberate_and_recent_request_commands_a_device() {

@@ -1,7 +1,7 @@
 //! Apps: extensions that answer HTTP requests.
 //!
 //! ```text
-//!   serve ─> served ─> files
+//!   serve ─> served ─> files, outage
 //!     └─> places ─> workers ─> exchange ─> handler ─> state ─> keyvalue, config, outgoing, output, host calls
 //!                                 └─ bodies, fault      ^
 //!   runner ─> resident ─────────────────────────────────┘
@@ -23,6 +23,7 @@ mod handler;
 pub(crate) mod keyvalue;
 pub(crate) mod link;
 mod memory;
+pub(crate) mod outage;
 mod outgoing;
 mod output;
 pub(crate) mod places;

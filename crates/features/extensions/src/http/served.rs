@@ -1,6 +1,6 @@
 //! Keeps an app's running version loaded on each member, so that any of them can answer at once.
 
-use super::{fault::Fault, link::AppProgram, memory::Growth, workers::Workers};
+use super::{fault::Fault, link::AppProgram, memory::Growth, outage::Outage, workers::Workers};
 use crate::{
     Extensions, StaticFiles,
     code::{Code, Compiled},
@@ -16,6 +16,8 @@ use tokio::{select, sync::OnceCell, time::sleep};
 /// The pauses between attempts to load. Members that store the component may still be starting.
 const RETRY_FIRST: Duration = Duration::from_millis(250);
 const RETRY_MAX: Duration = Duration::from_secs(5);
+/// Failed attempts that are not reported yet, since a node that is starting often has some.
+const QUIET_ATTEMPTS: u64 = 3;
 
 /// What the requests of one run share.
 pub(super) struct Served {
@@ -124,12 +126,26 @@ async fn load_run(
     version: &Version,
 ) {
     let mut backoff = Backoff::new(RETRY_FIRST, RETRY_MAX);
-    loop {
+    for attempt in 1_u64.. {
         let loading = shared_state.loading.lock().await;
         let served = Served::load(extensions, record, version).await;
         drop(loading);
         let is_final = served.as_ref().err().is_none_or(|error| error.kind == Kind::Invalid);
+        let reason = served.as_ref().err().map(|error| error.message.clone());
         shared_state.loaded.send_replace(Some(Loaded { run: record.run, served }));
+        let report = || Outage::report(extensions, &shared_state.name, record.run, reason.clone());
+        let reported = async {
+            // The next attempt repeats a report that fails. After the last one, this loop must.
+            while report().await.is_err() && is_final {
+                sleep(RETRY_MAX).await;
+            }
+        };
+        if is_final || attempt > QUIET_ATTEMPTS {
+            select! {
+                () = reported => {}
+                () = shared_state.replaced(record.run) => return,
+            }
+        }
         if is_final {
             return;
         }

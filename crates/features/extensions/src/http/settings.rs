@@ -45,7 +45,7 @@ impl Http {
     }
 
     /// Describes who can reach the app and could not under `old`, for the owner's approval.
-    pub(crate) fn news(&self, old: Option<&Self>) -> Vec<String> {
+    pub fn news(&self, old: Option<&Self>) -> Vec<String> {
         let mut news = Vec::new();
         if old.is_none() {
             news.push("It is a web app. Owners may open it, and it learns who visits.".to_owned());

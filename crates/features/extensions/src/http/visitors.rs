@@ -2,6 +2,9 @@
 //!
 //! They are ordinary grants, which owners may also give and revoke by hand. So a new version changes only those of the
 //! visitors that it adds or drops.
+//!
+//! An expiring token has copies of a role's grants instead of the role. A mark says which role that was, so that the
+//! token gains and loses visits together with it.
 
 use crate::{Http, signer::Grants};
 use althing_operations::presets::ReadyMade;
@@ -10,10 +13,22 @@ use althing_realm::GrantTable;
 
 pub(crate) const APP: &str = "app";
 pub(crate) const VISIT: &str = "visit";
+/// A pseudo-method, which allows nothing. Its path is `ROLE/`.
+const FOLLOWS_ROLE: &str = "follows_role";
 
 /// The grant that a person needs to open the app `name`.
 pub fn visit_grant(name: &str) -> RequiredGrant {
     RequiredGrant::new(APP, VISIT).at(format!("{name}/"))
+}
+
+/// The mark for a token that has copies of all grants of `role`. The caller sets its subject and expiry.
+pub fn follower_mark(role: &str) -> v1::Grant {
+    v1::Grant {
+        program: APP.into(),
+        method: FOLLOWS_ROLE.into(),
+        prefix: format!("{role}/").into(),
+        ..v1::Grant::default()
+    }
 }
 
 /// The grants that open the app `name` and no other.
@@ -60,9 +75,10 @@ impl VisitorChange {
     ) -> Self {
         let held = grants_for(rights.grants, name).cloned();
         let Some(new) = new else { return Self { given: Vec::new(), taken: held.collect() } };
-        let was_listed = |subject: &String| old.is_some_and(|old| old.visitors.contains(subject));
-        let taken =
-            held.filter(|it| was_listed(&it.subject) && !new.visitors.contains(&it.subject));
+        let old = old.map(|old| rights.with_followers(&old.visitors)).unwrap_or_default();
+        let listed = &new.visitors;
+        let new = rights.with_followers(listed);
+        let taken = held.filter(|it| old.contains(&it.subject) && !new.contains(&it.subject));
         let grant = |subject: &String| {
             Some(v1::Grant {
                 subject: subject.clone(),
@@ -70,10 +86,10 @@ impl VisitorChange {
                 method: VISIT.into(),
                 prefix: visit_grant(name).path,
                 exclusive: false,
-                expires_us: expiry_us(rights.table, subject, rights.now_us)?,
+                expires_us: rights.visit_expiry_us(subject, listed)?,
             })
         };
-        let added = new.visitors.iter().filter(|subject| !was_listed(subject)).filter_map(grant);
+        let added = new.iter().filter(|subject| !old.contains(subject)).filter_map(grant);
         Self { given: added.filter(|grant| !rights.has(grant)).collect(), taken: taken.collect() }
     }
 
@@ -96,6 +112,33 @@ impl VisitorChange {
 impl Rights<'_> {
     pub(crate) fn has(&self, grant: &v1::Grant) -> bool {
         self.grants.iter().any(|(_, held)| held == grant)
+    }
+
+    /// Adds the tokens that follow a role among `visitors`.
+    fn with_followers(&self, visitors: &[String]) -> Vec<String> {
+        let roles = visitors.iter().filter_map(|subject| subject.strip_prefix("role:"));
+        let marks: Vec<_> = roles.map(follower_mark).collect();
+        let mut subjects = visitors.to_vec();
+        for (_, held) in self.grants {
+            let terms = v1::Grant { subject: String::new(), expires_us: 0, ..held.clone() };
+            let follows = held.subject.starts_with("key:") && marks.contains(&terms);
+            if follows && held.is_live(self.now_us) && !subjects.contains(&held.subject) {
+                subjects.push(held.subject.clone());
+            }
+        }
+        subjects
+    }
+
+    /// When a new visit of `subject` must end. It outlasts no mark, or a later version could not take it back.
+    fn visit_expiry_us(&self, subject: &str, listed: &[String]) -> Option<u64> {
+        let token_us = expiry_us(self.table, subject, self.now_us)?;
+        if listed.iter().any(|it| it == subject) {
+            return Some(token_us);
+        }
+        let own = self.grants.iter().map(|(_, held)| held).filter(|held| held.subject == subject);
+        let marks = own.filter(|held| held.method == FOLLOWS_ROLE && held.is_live(self.now_us));
+        let ends = marks.map(|mark| mark.expires_us).chain([token_us]);
+        Some(ends.filter(|us| *us > 0).min().unwrap_or(0))
     }
 
     /// A ready-made role gets its preset only while it has no grant. Without this, a household that is created after

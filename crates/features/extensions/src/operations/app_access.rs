@@ -14,9 +14,6 @@ use althing_protocol::{Kind, Result, sys};
 impl Edit {
     /// Replaces the record. The grants change first, so that repeating an interrupted action completes it.
     pub(super) async fn write_with_access(&self, new: &Record) -> Result<()> {
-        if new.running().is_some_and(|version| version.has_storage) {
-            self.reserve_data().await?;
-        }
         let old_http = self.old.http();
         let new_http = new.http();
         if old_http == new_http {
@@ -48,7 +45,7 @@ impl Edit {
     }
 
     /// The reservation stays when the app is removed, like its data.
-    async fn reserve_data(&self) -> Result<()> {
+    pub(super) async fn reserve_data(&self) -> Result<()> {
         let reservation = layout::reservation();
         if self.with_rights(|rights| rights.has(&reservation)).await? {
             return Ok(());

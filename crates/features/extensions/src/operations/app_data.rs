@@ -36,7 +36,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         .example(json!({"name": "shopping"})),
         extensions.action(
             api::EXTENSION_ERASE,
-            "Permanently deletes what a disabled or removed app has stored through wasi:keyvalue.",
+            "Deletes what a disabled or removed app has stored through wasi:keyvalue. The log and backups keep their copies.",
             json!({"name": "shopping"}),
             erase,
         ),

@@ -2,7 +2,7 @@
 
 use super::{Edit, Owner};
 use crate::{
-    Extension, Extensions, Permit, api,
+    Extension, Extensions, Permit, api, fence,
     limits::PERMITS_MAX,
     record::Record,
     signer::{Signer, grants_of},
@@ -43,6 +43,9 @@ async fn grant(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
         permit.prefix = prefix::read(&permit.prefix)?;
     }
     let edit = owner.edit(&input.name).await?;
+    if edit.old.is_app() {
+        singles(&input.grants)?.iter().try_for_each(|permit| fence::check_app(&permit.need()))?;
+    }
     edit.grant(&input.grants).await?;
     edit.show().await
 }

@@ -37,6 +37,10 @@ impl Edit {
     async fn try_run(&self, new: Record) -> Result<Record> {
         let Self { extensions, name, old, .. } = self;
         let new = Record { run: rand::random(), ..new };
+        // Even the `init` of a trial that fails may store something.
+        if new.running().is_some_and(|version| version.has_storage) {
+            self.reserve_data().await?;
+        }
         if old.running().is_some() && new.running().is_some() {
             extensions.ask::<()>(name, None, Question::Trial(Box::new(new.clone()))).await.map_err(|error| {
                 error.reworded(format!("extension {name}: is unchanged, because the new instance did not start: {}", error.message))

@@ -2,7 +2,7 @@
 
 use super::{NameInput, Owner};
 use crate::{
-    Extension, Extensions, Manifest, api,
+    Extension, Extensions, Manifest, api, fence,
     http::visitors,
     letter::Interests,
     limits::EXTENSIONS_MAX,
@@ -87,6 +87,11 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
         realm.check_switched(family, &realm.view(Freshness::Linearizable).await?).await?;
     }
     let asked = permit::resolve(&manifest, extensions.running_node()?.registry())?;
+    if manifest.http.is_some() {
+        let mut permits = asked.iter().flat_map(|request| &request.permits);
+        let checked = permits.try_for_each(|permit| fence::check_app(&permit.need()));
+        checked.map_err(|error| Error::invalid(error.message).at("manifest"))?;
+    }
     check_members_can_run(&extensions, &manifest, &asked).await?;
     check_visitors(&extensions, &manifest).await?;
     let schedules = manifest.schedules.clone().into_iter();

@@ -29,6 +29,8 @@
     (data (i32.const 128) "{\"key\":\"/shop/a\",\"value\":\"1\"}")
     (data (i32.const 512) "action:events.publish.v1")
     (data (i32.const 576) "{\"topic\":\"bell\",\"payload\":\"rang\"}")
+    (data (i32.const 640) "query:extension.logs.v1")
+    (data (i32.const 704) "{\"name\":\"shop\"}")
     (func (export "on-request") (param i32 i32 i32 i32 i32 i32 i32 i32 i32 i32) (result i32)
       (;STEPS;)
       (i32.store (i32.const 16) (local.get 0))

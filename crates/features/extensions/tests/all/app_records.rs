@@ -1,14 +1,15 @@
 //! Tests what owners approve for an app, and what becomes of its visitors and its data.
 
 use crate::{LEASE_TTL, probe::Probe};
-use althing_extensions::{Extensions, HttpBody, Sender, visit_grant};
-use althing_operations::presets::member;
+use althing_context::Feature;
+use althing_extensions::{Extensions, FOLDER, HttpBody, Sender, follower_mark, visit_grant};
+use althing_operations::presets::{giving, member};
 use althing_protocol::{
     Kind::{Denied, Invalid},
     RequiredGrant, SYS, sys, v1,
 };
 use althing_realm::kv;
-use althing_test_host::{OWNER, TestHost, TestNode, key, refused};
+use althing_test_host::{OWNER, TestHost, TestNode, key, refused, until};
 use althing_testing::compiled;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -150,4 +151,46 @@ async fn data_outlives_its_app_until_an_owner_erases_it() {
     shop.action("erase", json!({})).await;
     assert_eq!(shop.query("data").await, json!({"stored": {"keys": 0, "bytes": 0}, "items": []}));
     assert!(!is_told().await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_expiring_token_gains_and_loses_visits_with_its_role() {
+    let (node, _) = start().await;
+    let shop = Probe { node: &node, name: "shop" };
+    let [ann, ben] = [ANN, 3].map(|number| key(number).public());
+    let now_us = node.realm.grants().unwrap().1;
+    let ends_us = now_us + 3_600_000_000;
+    node.submit(giving(&ann, ends_us, follower_mark("household"))).await;
+    node.submit(giving(&ben, ends_us, follower_mark("house"))).await;
+    let admitted = |time_us| {
+        let (table, _) = node.realm.grants().unwrap();
+        [ann, ben].map(|key| table.allows(&key, &visit_grant("shop"), time_us))
+    };
+    shop.activate(&counter(), open_to(&["role:household"])).await;
+    assert_eq!(admitted(now_us), [true, false]);
+    assert_eq!(admitted(ends_us), [false, false]);
+    shop.activate(&counter(), open_to(&["role:house"])).await;
+    assert_eq!(admitted(now_us), [false, true]);
+    shop.activate(&counter(), open_to(&[&format!("key:{ben}")])).await;
+    assert_eq!(admitted(now_us), [false, true]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_app_is_failing_while_a_member_cannot_load_it() {
+    let (node, extensions) = start().await;
+    let shop = Probe { node: &node, name: "shop" };
+    shop.activate(&counter(), open_to(&[])).await;
+    let disabled = shop.action("disable", json!({})).await;
+    let image = disabled["active"]["image"].as_str().unwrap();
+    node.submit(sys::delete(format!("{FOLDER}/components/shop/{image}"))).await;
+    shop.action("enable", json!({})).await;
+    until("it is failing", async || shown(&shop).await["state"] == "failing").await;
+    assert!(shown(&shop).await["instances"][0]["trouble"].to_string().contains("is gone"));
+    assert_eq!(extensions.problems(0).await.unwrap().present.len(), 1);
+
+    // Staging stores the component again, without starting a new run.
+    shop.try_stage(&counter(), open_to(&[])).await.unwrap();
+    until("it is running", async || shown(&shop).await["state"] == "running").await;
+    assert!(extensions.problems(0).await.unwrap().present.is_empty());
+    assert_eq!(visit(&extensions, "shop").await, 1);
 }

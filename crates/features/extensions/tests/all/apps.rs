@@ -2,7 +2,7 @@
 
 use crate::{LEASE_TTL, PUT, probe::Probe};
 use althing_extensions::{Extensions, HttpBody, Sender, provides_import};
-use althing_protocol::Kind::Invalid;
+use althing_protocol::{Kind::Invalid, sys, v1};
 use althing_realm::Freshness;
 use althing_test_host::{TestHost, TestNode, refused, until};
 use althing_testing::compiled;
@@ -146,4 +146,74 @@ async fn a_refusal_names_each_missing_interface() {
         let staged = shop.try_stage(&wat::parse_str(text).unwrap(), json!({"http": {}})).await;
         refused(staged, Invalid, &words);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_grant_opens_the_data_of_other_apps() {
+    const LOGS: &str = "query:extension.logs.v1";
+    let node = host().node().await;
+    let extensions = start(&node).await;
+    let shop = Probe { node: &node, name: "shop" };
+    let steps = "(call $call (i32.const 640) (i32.const 23) (i32.const 0) (i32.const 0) (i32.const 0)
+        (i32.const 704) (i32.const 15) (i32.const 256))";
+    let manifest = json!({"http": {}, "grants": [{"operations": [LOGS], "reason": "To test."}]});
+    refused(shop.try_stage(&app(steps), manifest).await, Invalid, "data of other apps");
+
+    shop.activate(&app(steps), json!({"http": {}})).await;
+    for (method, prefix) in [("status|log_read", ""), ("get", "/.althing/nodes/app-data/diary")] {
+        let grants = json!([{"program": "sys", "method": method, "prefix": prefix}]);
+        let input = json!({"name": "shop", "grants": grants});
+        node.refuses("action:extension.grant.v1", input, "no grant").await;
+    }
+
+    let by_hand = v1::Grant {
+        subject: "role:extension-shop".into(),
+        program: "sys".into(),
+        method: "log_read".into(),
+        ..v1::Grant::default()
+    };
+    node.submit(sys::grant(&by_hand)).await;
+    post(&extensions, "shop", 0).await;
+    let call = shop.query("audit").await["calls"][0].take();
+    assert!(call["error"].to_string().contains("data of other apps"), "{call}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_merged_history_names_the_members_that_it_lacks() {
+    let nodes = host().cluster(2).await;
+    nodes[1].storing_capsules().await;
+    start(&nodes[0]).await;
+    let shop = Probe { node: &nodes[0], name: "shop" };
+    shop.activate(&app(""), json!({"http": {}})).await;
+    for verb in ["logs", "audit"] {
+        assert_eq!(shop.query(verb).await["silent_members"], json!([nodes[1].realm.me()]));
+    }
+    start(&nodes[1]).await;
+    until("both respond", async || shop.query("logs").await["silent_members"].is_null()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn events_from_while_an_app_only_served_are_not_replayed() {
+    let node = host().node().await;
+    let extensions = start(&node).await;
+    let shop = Probe { node: &node, name: "shop" };
+    let listening = || json!({"http": {}, "topics": ["bell"]});
+    let ring = async |payload: &str| {
+        node.call("action:events.publish.v1", json!({"topic": "bell", "payload": payload})).await;
+    };
+    shop.activate(&app(""), listening()).await;
+    // It has no `start`. An action that gave up waiting for its progress would answer `starting`.
+    assert_eq!(shop.action("reload", json!({})).await["state"], "running");
+
+    let only_serves = wat::parse_str(include_str!("app_records.wat")).unwrap();
+    shop.activate(&only_serves, json!({"http": {}})).await;
+    assert!(post(&extensions, "shop", 0).await.status().is_success());
+    ring("stale").await;
+    shop.activate(&app(""), listening()).await;
+    ring("fresh").await;
+    let has_heard = async |payload: &str| {
+        shop.logged("info").await.iter().any(|event| event["payload"] == payload)
+    };
+    until("on-event has run", async || has_heard("fresh").await).await;
+    assert!(!has_heard("stale").await);
 }

@@ -15,7 +15,7 @@ use althing_realm::{View, kv};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::ops::ControlFlow;
 
-const ROOT: &str = "/.althing/nodes/app-data";
+pub(crate) const ROOT: &str = "/.althing/nodes/app-data";
 /// Also keeps a value from being taken for the record of a file.
 const FORMAT: u8 = 1;
 /// Includes the dot, so that no name can spell the folder of sidecars.

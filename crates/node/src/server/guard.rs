@@ -115,6 +115,7 @@ fn admit(
     let token = bearer(request.headers());
     let refused = || Refusal::with_status(unknown_token(token), StatusCode::UNAUTHORIZED);
     let caller = token.and_then(|token| host.authenticate(token)).ok_or_else(refused)?;
+    let authority = request.uri().authority().map(|authority| authority.as_str());
     if !way.is_from_here
         && let Some(name) = authority.or(only(request.headers(), header::HOST)?)
     {

@@ -4,6 +4,7 @@
 mod roles;
 
 use crate::{revocation::is_for_reader, tokens};
+use althing_extensions::visit_copies;
 use althing_operations::{
     Context, Freshness,
     api::{GRANT_ADD, GRANT_REVOKE, MEMBER_UNINVITE, ROLE_ADD},
@@ -19,7 +20,7 @@ use std::sync::Arc;
 /// The safety step that a call needs.
 #[derive(Clone, Copy)]
 pub(crate) enum Safeguard {
-    /// Keeps a folder private, or a role narrow, when this grant is revoked.
+    /// Keeps a folder private, or a role narrow, when this grant is revoked. Also ends the copies of a visit.
     Revocation(u64),
     /// Accompanies a new grant or a new member of a role.
     NewRight {
@@ -67,6 +68,12 @@ impl Safeguard {
                 if may("revoke").await && may("grant").await {
                     keep_private(realm, context, id).await?;
                     note = roles::keep_narrow(realm, context, id).await?;
+                }
+                // The copies go first, so that repeating an interrupted call completes it.
+                if may("revoke").await {
+                    let grants = current_grants(realm).await?;
+                    let copies = visit_copies(&grants, id, realm.grants()?.1);
+                    context.submit_each(copies.into_iter().map(sys::revoke).collect()).await?;
                 }
                 Ok(with_note(operation.await?, note))
             }

@@ -5,6 +5,7 @@ use crate::{
     Result,
     checkout::root,
     command::{output, run},
+    foreign,
 };
 use std::{path::Path, process::Command};
 
@@ -25,6 +26,7 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     let mut biome = page_tool("biome", &root().join("sdk/js"))?;
     run(biome.args(["lint", "--error-on-warnings"]).args(files("js", &["*.js", "*.ts"])?))?;
     lint_probes(checkers)?;
+    lint_foreign_apps(checkers)?;
     let peers = root().join("verify/bench/peers");
     run(page_tool("biome", &peers)?.args(["lint", "--error-on-warnings", "."]))
 }
@@ -36,6 +38,14 @@ fn lint_probes(checkers: &Path) -> Result<()> {
         .args(["check", "--no-cache"])
         .current_dir(dir.join("python")))?;
     run(page_tool("biome", &dir)?.args(["lint", "--error-on-warnings", "js"]))
+}
+
+/// Lints the test apps of other toolchains. Their bindings exist only during a build, so types are not checked.
+fn lint_foreign_apps(checkers: &Path) -> Result<()> {
+    let dir = root().join(foreign::SOURCES);
+    let mut ruff = Command::new(checkers.join("ruff"));
+    run(ruff.args(["check", "--no-cache", "--line-length=120", "python"]).current_dir(&dir))?;
+    run(page_tool("biome", &dir)?.args(["lint", "--error-on-warnings", "hono/app.js"]))
 }
 
 /// The files to check, relative to the SDK for `language`.

@@ -1,5 +1,5 @@
-//! Lints projects generated from the driver, extension, task and actor templates. This also verifies that a new project
-//! resolves the SDK's types.
+//! Lints projects generated from the driver, extension, web, task and actor templates. This also verifies that a new
+//! project resolves the SDK's types.
 
 use crate::{
     Result, browser,
@@ -18,6 +18,8 @@ use std::{
 pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     // The Rust extension template is covered by the Rust SDK's tests.
     scripts("extension", checkers, scratch)?;
+    let web = scripts("web", checkers, scratch)?.join("js");
+    run(page_tool("biome", &web)?.args(["lint", "--error-on-warnings", "public/page.js"]))?;
     scripts("task", checkers, scratch)?;
     javascript(&projects("actor", scratch)?.join("js"))?;
     let rust = scripts("driver", checkers, scratch)?.join("rust");
@@ -38,7 +40,11 @@ fn projects(kind: &str, scratch: &Path) -> Result<PathBuf> {
     }
     for language in ["python", "js", "rust"] {
         let mut new = Command::new(&althing);
-        new.args(["new", kind, "sample", "--lang", language, "--dir"]);
+        match kind {
+            "web" => new.args(["extension", "new", "--web"]),
+            _ => new.args(["new", kind]),
+        };
+        new.args(["sample", "--lang", language, "--dir"]);
         run(new.arg(projects.join(language)).stdout(Stdio::null()))?;
     }
     Ok(projects)

@@ -206,7 +206,15 @@ const PAGE: Step = tests("page", workspace::page)
     .guests(guests::ALL)
     .needs(&[UTILITIES, CHROMIUM, PHONE, PROXIES, MOSQUITTO, MODELS])
     .wants(&[IP])
-    .optional(35, &["dashboard", "docs/guides/people/proxy.md"]);
+    .optional(
+        35,
+        &[
+            "dashboard",
+            "crates/features/apps",
+            "docs/examples/shopping",
+            "docs/guides/people/proxy.md",
+        ],
+    );
 
 const S3: Step = tests("s3", s3::test)
     .after(&[&BUILD_ALTHING])

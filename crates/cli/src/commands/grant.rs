@@ -10,6 +10,7 @@ use super::{
 };
 use crate::{prelude::*, values};
 use althing_capsules::api::{SPELLING_RESOLVE, Spelling, SpellingInput};
+use althing_extensions::visit_copies;
 use althing_node::{api::realm::GRANT_LIST, outputs::admin};
 use althing_operations::{
     api::{GRANT_ADD, GRANT_REVOKE},
@@ -258,7 +259,8 @@ pub(super) fn named(names: &Names, subject: &str) -> String {
 
 /// Whether the realm has `program`. Also true if the caller may not list programs.
 async fn has_program(remote: &Remote, program: &str) -> bool {
-    ["*", SYS, ACTOR, "node"].contains(&program) || !programs::is_missing(remote, program).await
+    ["*", SYS, ACTOR, "node", "app"].contains(&program)
+        || !programs::is_missing(remote, program).await
 }
 
 pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
@@ -286,6 +288,12 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
     let mark = ReadyMade::on_revocation(&rights.grants, args.id);
     // A caller who may not grant must still be able to revoke.
     notes.extend(rights::add(&remote, mark).await.unwrap_or_default());
+    // The node does this too, but not for a client that signs with its own key.
+    let now_us = lifetime::now_us(&remote).await;
+    for id in visit_copies(&rights.grants, args.id, now_us) {
+        remote.send(GRANT_REVOKE, &RevokeInput { id }).await?;
+        notes.push(format!("also revoked grant {id}, an expiring token's copy"));
+    }
     let output = remote.answer(GRANT_REVOKE, &RevokeInput { id: args.id }).await?;
     show_with_notes(context.out, output.json, format!("revoked grant {}", args.id), notes)
 }

@@ -91,13 +91,15 @@ fn every_page_with_commands_is_tested() {
 }
 
 #[test]
-fn shopping_list_is_shown_in_full_and_has_under_100_lines() {
+fn shopping_list_is_shown_in_full_and_has_under_60_lines() {
     let page = read("docs/tutorial/shopping-list.md");
     let mut lines = 0;
-    for name in ["althing.toml", "app.js", "screen.js", "tests/app.test.js"] {
-        let source = read(&format!("docs/examples/shopping/{name}"));
+    for name in ["althing.toml", "app.js", "tests/app.test.js"] {
+        let source = read(&format!("docs/examples/shopping-start/{name}"));
         assert!(page.contains(&source), "{name}: differs from the tutorial");
         lines += source.lines().count();
     }
-    assert!(lines < 100, "{lines} lines");
+    assert!(lines < 60, "{lines} lines");
+    let screen = read("docs/examples/shopping/screen.js");
+    assert!(page.contains(&screen), "screen.js: differs from the tutorial");
 }

@@ -56,7 +56,7 @@ mod topic;
 
 pub use self::http::{
     App, HttpBody, Sender, files::StaticFiles, link::provides_import, settings::Http,
-    visitors::{follower_mark, visit_grant},
+    visitors::{follower_mark, visit_copies, visit_grant},
 };
 pub use api::{EventLogged, EventPage, ExtensionList};
 pub use extensions::Extensions;

@@ -18,6 +18,8 @@ use std::{collections::BTreeMap, ops::Not};
 /// The upload path for components.
 pub const FOLDER: &str = "/.althing/extensions";
 pub(crate) const RECORDS: &str = "/.althing/extensions/records/";
+/// Holds the components and settings of apps, and is closed to everybody but the nodes.
+pub(crate) const APPS: &str = "/.althing/extensions/apps";
 
 /// A stored version of an extension.
 #[derive(Clone, Serialize, Deserialize)]
@@ -45,7 +47,14 @@ impl Version {
     }
 
     pub(crate) fn component_path(&self) -> String {
-        format!("{FOLDER}/components/{}/{}", self.manifest.name, self.image)
+        match self.is_app() {
+            true => format!("{APPS}/{}/{}", self.manifest.name, self.image),
+            false => format!("{FOLDER}/components/{}/{}", self.manifest.name, self.image),
+        }
+    }
+
+    pub(crate) fn is_app(&self) -> bool {
+        self.manifest.http.is_some()
     }
 
     pub(crate) fn permits(&self) -> impl Iterator<Item = &Permit> {
@@ -131,13 +140,14 @@ impl Record {
         let member_keys = Progress::of_members(view, name)?.into_keys();
         let member_keys = member_keys.map(|member| Progress::key(name, Some(member)));
         let outage_keys = Outage::all(view, name)?.into_iter().map(|it| Outage::key(name, it.member));
+        let private = kv::get(view, &private_key(name))?;
         Ok(Some(Self {
             revision: stored.modify,
             created: stored.create,
             member_keys: member_keys.chain(outage_keys).collect(),
             // A damaged count must not keep the owner from disabling the app and erasing its data.
             stored: layout::usage(view, name).ok().filter(|usage| usage.keys > 0),
-            ..decode(&key, &stored.value)?
+            ..decode(&key, &private.as_ref().unwrap_or(&stored).value)?
         }))
     }
 
@@ -212,8 +222,9 @@ impl Record {
     /// The change from `old` to this record. A record without versions is deleted.
     pub(crate) fn replacing(&self, old: &Self, name: &str) -> Change {
         let key = format!("{RECORDS}{name}");
-        let unused =
-            old.versions().filter(|old| self.versions().all(|kept| kept.image != old.image));
+        let unused = old
+            .versions()
+            .filter(|old| self.versions().all(|kept| kept.component_path() != old.component_path()));
         let mut change =
             unused.fold(Change::default(), |change, old| change.delete(&old.component_path()));
         // No cursor advances while an app only serves. Resuming from an earlier one would replay stale events.
@@ -223,11 +234,37 @@ impl Record {
             change = old.member_keys.iter().fold(change, |change, key| change.delete(key));
         }
         change = change.expect(&key, Some(old.revision));
+        if self.has_app() {
+            change = change.put(&private_key(name), encode(self));
+            return change.put(&key, encode(&self.without_settings()));
+        }
+        if old.has_app() {
+            change = change.delete(&private_key(name));
+        }
         match self.versions().next() {
             Some(_) => change.put(&key, encode(self)),
             None => change.delete(&key),
         }
     }
+
+    fn has_app(&self) -> bool {
+        self.versions().any(Version::is_app)
+    }
+
+    /// Drops the defaults too, because a bare component's manifest holds the owner's values.
+    fn without_settings(&self) -> Self {
+        let mut public = Self { settings: BTreeMap::new(), ..self.clone() };
+        for version in public.active.iter_mut().chain(&mut public.staged).chain(&mut public.earlier) {
+            version.manifest.settings.clear();
+        }
+        public
+    }
+}
+
+/// The key of an app's full record. The usual key cannot be closed to readers, because an owner's
+/// conditional write needs `sys/get` on it.
+fn private_key(name: &str) -> String {
+    format!("{APPS}/{name}/record")
 }
 
 /// A node's report on its instance. The next instance resumes from it.

@@ -35,8 +35,9 @@ export function Journal({ name }: { name: string }) {
         </label>
       </div>
       <Problem error={error} />
+      <SilentMembers members={value?.silent_members} />
       {calls?.length === 0 && (
-        <p class="soft">The leader has no {onlyFailed && "failed "}calls on record.</p>
+        <p class="soft">There are no {onlyFailed && "failed "}calls on record.</p>
       )}
       <Some items={calls ?? []} first={FIRST_ITEMS} noun="calls">
         {(shown) => (
@@ -48,6 +49,18 @@ export function Journal({ name }: { name: string }) {
         )}
       </Some>
     </section>
+  );
+}
+
+function SilentMembers({ members = [] }: { members: number[] | undefined }) {
+  return (
+    <>
+      {members.map((member) => (
+        <p key={member} class="problem">
+          Member {String(member)} did not respond, so its part is missing.
+        </p>
+      ))}
+    </>
   );
 }
 
@@ -79,7 +92,8 @@ export function Lines({ name }: { name: string }) {
     <section aria-label="Log lines">
       <h2>Log lines</h2>
       <Problem error={error} />
-      {value?.lines.length === 0 && <p class="soft">The leader has no log lines on record.</p>}
+      <SilentMembers members={value?.silent_members} />
+      {value?.lines.length === 0 && <p class="soft">There are no log lines on record.</p>}
       <Some items={value?.lines.toReversed() ?? []} first={FIRST_ITEMS} noun="lines">
         {(shown) => (
           <ol class="lines">

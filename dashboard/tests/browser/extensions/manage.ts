@@ -8,6 +8,17 @@ const PAGE = "#/extensions/receipts";
 export function manage(office: Office): void {
   const granted = async () => (await office.extension()).grants.map(({ words }) => words).join();
 
+  test("the journal and the log name the members that did not respond", async (t) => {
+    const page = await office.open(t, PAGE);
+    await page.route("**/v1/call", (route) =>
+      /extension\.(audit|logs)/.test(route.request().postDataJSON().operation)
+        ? route.fulfill({ json: { output: { calls: [], lines: [], silent_members: [7] } } })
+        : route.continue(),
+    );
+    await shows(page, "Journal", "Member 7 did not respond");
+    await shows(page, "Log lines", "Member 7 did not respond");
+  });
+
   test("the owner reloads, sets, disables and enables", async (t) => {
     const page = await office.open(t, PAGE);
     await shows(page, "Journal", "vdfs.");

@@ -50,7 +50,11 @@ fn componentize_py_runs_unchanged() {
 
 #[test]
 fn hono_runs_unchanged() {
-    runs_unchanged(&House::new(), "hono", "Hello from Hono");
+    let house = House::new();
+    let visitor = runs_unchanged(&house, "hono", "Hello from Hono");
+    // Its adapter writes the whole body before it hands over the response.
+    let bytes = noise(2, 3_500_000);
+    assert!(visitor.send("POST /echo", &bytes).has_status(200).body == bytes);
 }
 
 #[test]

@@ -48,3 +48,51 @@ fn expiring_tokens_gain_and_lose_apps_with_their_role() {
     assert!(!sees_shop("early") && visitors().is_null());
     house.ends("extension rollback shop --dry-run", 0, "role:household");
 }
+
+#[test]
+fn revoking_the_visit_of_a_role_ends_its_copies() {
+    let house = House::new();
+    Owner(&house.user).install("shop", "");
+    for token in ["command", "operation"] {
+        let granted = house.json("grant role:household app/visit --prefix shop/");
+        assert!(!granted.to_string().contains("no program"), "{granted}");
+        house.says(&format!("token new {token} --role household --ttl 1h --out {token}"));
+        let sees_shop = || house.says(&format!("--token-file {token} app list")).contains("shop");
+        assert!(sees_shop());
+        let id = &granted["id"];
+        house.says(&match token {
+            "command" => format!("revoke {id}"),
+            _ => format!("ops call action:grant.revoke.v1 '{}'", json!({"id": id})),
+        });
+        assert!(!sees_shop(), "{token}");
+    }
+}
+
+#[test]
+fn the_household_reads_neither_the_component_nor_the_settings() {
+    let house = House::new();
+    let owner = Owner(&house.user);
+    owner.add_person("ann");
+    house.says("grant role:household sys/programs");
+    owner.install("shop", "--set password=first");
+    house.says("extension reload shop --set password=sesame");
+    let shown = house.json("extension list shop");
+    assert_eq!(shown["settings"]["password"], "sesame");
+    for line in ["--json extension list shop", "kv get /.althing/extensions/records/shop"] {
+        let text = house.says(&format!("--token-file ann {line}"));
+        assert!(!text.contains("sesame") && !text.contains("first"), "{text}");
+    }
+
+    let token = std::fs::read_to_string(house.user.path("ann")).unwrap();
+    let ann = owner.stranger().with("authorization", &format!("Bearer {}", token.trim()));
+    let is_closed = |name: &str| {
+        let input = json!({"key": format!("/.althing/extensions/apps/shop/{name}")});
+        ann.send_json("POST /v1/call/query:kv.get.v1", &input).status == 403
+    };
+    let image = shown["active"]["image"].as_str().unwrap();
+    assert!(is_closed(image) && is_closed("record"));
+    assert!(!house.says("--token-file ann kv list /.althing/extensions/components/").contains(image));
+    house.says("extension disable shop");
+    house.says("extension remove shop --yes");
+    assert!(is_closed(image), "the trash asks for the same grant");
+}

@@ -1,6 +1,6 @@
 //! Links an app's component, and names the imports that this host lacks.
 
-use super::{config, handler::Handler, keyvalue, state::AppState};
+use super::{backlog, config, handler::Handler, keyvalue, state::AppState};
 use crate::{
     code::find_export,
     gate::{self, Texts},
@@ -118,6 +118,7 @@ fn linker(engine: &Engine) -> wasmtime::Result<Linker<AppState>> {
     let mut linker = Linker::new(engine.wasmtime());
     wasmtime_wasi::p2::add_to_linker_async(&mut linker)?;
     wasmtime_wasi_http::p2::add_only_http_to_linker_async(&mut linker)?;
+    backlog::define(&mut linker)?;
     keyvalue::define(&mut linker)?;
     config::define(&mut linker)?;
     let mut host = linker.instance(gate::HOST)?;

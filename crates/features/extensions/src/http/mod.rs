@@ -13,6 +13,7 @@
 //!
 //! Out of scope: host names, sign-in and the secrets of webhooks.
 
+mod backlog;
 mod bodies;
 mod config;
 pub(crate) mod devices;

@@ -1,5 +1,6 @@
 //! `wasi:http/outgoing-handler`. The rules for what may be sent are in `althing_outbound`.
 
+use super::backlog;
 use crate::{
     Called,
     host_calls::{HostCalls, shown},
@@ -55,6 +56,14 @@ impl WasiHttpHooks for Outgoing {
     /// The node derives it from the address that it has checked.
     fn set_host_header(&mut self) -> bool {
         false
+    }
+
+    fn p2_outgoing_body_buffer_chunks(&mut self) -> usize {
+        backlog::CHUNKS_MAX
+    }
+
+    fn p2_outgoing_body_chunk_size(&mut self) -> usize {
+        backlog::BODY_BYTES
     }
 
     fn send_request(

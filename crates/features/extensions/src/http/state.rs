@@ -1,6 +1,7 @@
 //! The host's side of one instance of an app.
 
 use super::{
+    backlog,
     memory::{Growth, InstanceMemory},
     outgoing::Outgoing,
     output::Output,
@@ -11,6 +12,7 @@ use crate::{
 };
 use althing_plugins::{Level, limits::TRANSFER_BYTES_MAX};
 use std::{any::Any, sync::Arc};
+use tokio::sync::Semaphore;
 use wasmtime::{
     Engine, Store, UpdateDeadline,
     component::{ResourceTable, ResourceTableError},
@@ -39,6 +41,8 @@ const COMPONENT_HANDLES_MAX: usize = 8 * APP_HANDLES_MAX;
 pub(crate) struct AppState {
     pub(crate) calls: Arc<HostCalls>,
     pub(crate) table: ResourceTable,
+    /// The bytes that its bodies may still queue.
+    pub(super) backlog_room: Arc<Semaphore>,
     wasi: WasiCtx,
     http: WasiHttpCtx,
     /// Implements `WasiHttpHooks`.
@@ -69,12 +73,14 @@ impl AppState {
         table.set_max_capacity(APP_HANDLES_MAX);
         let outgoing = Outgoing::new(Arc::clone(&calls));
         let memory = InstanceMemory::new(limits.memory_bytes_max as usize, growth);
+        let backlog_room = Arc::new(Semaphore::new(backlog::INSTANCE_BYTES_MAX));
 
-        let mut store = Store::new(engine, Self { calls, table, wasi, http, outgoing, memory });
+        let state = Self { calls, table, backlog_room, wasi, http, outgoing, memory };
+        let mut store = Store::new(engine, state);
         store.limiter(|state| &mut state.memory);
         // Leave room above the manifest's limits, so that exceeding one usually leads to an error that names it.
         let largest = limits.payload_bytes_max.max(limits.reply_bytes_max) as usize;
-        store.set_hostcall_fuel(2 * largest + TRANSFER_BYTES_MAX);
+        store.set_hostcall_fuel((2 * largest).max(backlog::BODY_BYTES) + TRANSFER_BYTES_MAX);
         store.set_max_component_handles(COMPONENT_HANDLES_MAX);
         store.set_fuel(u64::MAX)?;
         store.set_epoch_deadline(1);

@@ -31,6 +31,31 @@ pub fn follower_mark(role: &str) -> v1::Grant {
     }
 }
 
+/// The ids of the tokens' copies that must end with the grant `id`, if that lets a role visit apps.
+///
+/// A token keeps its copy if one of the roles that it follows has another such grant.
+pub fn visit_copies(grants: &[(u64, v1::Grant)], id: u64, now_us: u64) -> Vec<u64> {
+    let Some((_, revoked)) = grants.iter().find(|(its, _)| *its == id) else { return Vec::new() };
+    if revoked.program != APP || !revoked.is_for(APP, VISIT) {
+        return Vec::new();
+    }
+    let same_terms = |a: &v1::Grant, b: &v1::Grant| {
+        a.program == b.program && a.method == b.method && a.prefix == b.prefix
+    };
+    let stems_from = |copy: &v1::Grant, source: &v1::Grant| {
+        let Some(role) = source.subject.strip_prefix("role:") else { return false };
+        let mut own = grants.iter().filter(|(_, held)| held.subject == copy.subject);
+        same_terms(copy, source) && own.any(|(_, held)| same_terms(held, &follower_mark(role)))
+    };
+    let ends = |copy: &v1::Grant| {
+        let mut others = grants.iter().filter(|(its, held)| *its != id && held.is_live(now_us));
+        copy.subject.starts_with("key:")
+            && stems_from(copy, revoked)
+            && !others.any(|(_, source)| stems_from(copy, source))
+    };
+    grants.iter().filter(|(_, held)| ends(held)).map(|(id, _)| *id).collect()
+}
+
 /// The grants that open the app `name` and no other.
 pub(crate) fn grants_for<'a>(
     grants: &'a Grants,

@@ -6,10 +6,10 @@ use crate::{
         keyvalue::layout,
         visitors::{Rights, VisitorChange},
     },
-    record::Record,
+    record::{APPS, Record},
 };
 use althing_operations::Freshness;
-use althing_protocol::{Kind, Result, sys};
+use althing_protocol::{Kind, Result, sys, v1};
 
 impl Edit {
     /// Replaces the record. The grants change first, so that repeating an interrupted action completes it.
@@ -46,7 +46,16 @@ impl Edit {
 
     /// The reservation stays when the app is removed, like its data.
     pub(super) async fn reserve_data(&self) -> Result<()> {
-        let reservation = layout::reservation();
+        self.reserve(layout::reservation()).await
+    }
+
+    /// Closes the components and settings of all apps. It stays too, for the sake of deleted versions.
+    pub(super) async fn reserve_packages(&self) -> Result<()> {
+        let method = "get|get_raw|list".into();
+        self.reserve(v1::Grant { method, prefix: APPS.into(), ..layout::reservation() }).await
+    }
+
+    async fn reserve(&self, reservation: v1::Grant) -> Result<()> {
         if self.with_rights(|rights| rights.has(&reservation)).await? {
             return Ok(());
         }

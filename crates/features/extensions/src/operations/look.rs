@@ -1,6 +1,7 @@
 //! Queries about extensions.
 
 use crate::{Extension, Extensions, api};
+use althing_capsules::{path::RESERVED, write_need};
 use althing_operations::{Operation, RequiredGrant, with};
 use althing_protocol::SYS;
 use schemars::JsonSchema;
@@ -17,6 +18,9 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             with(extensions, |this, context, ListInput { name }| async move {
                 let mut extensions = this.list(context.read, name).await?;
                 this.add_lags(&mut extensions).await;
+                if context.allow(&write_need(RESERVED, false)).await.is_err() {
+                    extensions.iter_mut().for_each(hide_app_settings);
+                }
                 Ok(ExtensionList { extensions })
             }),
         ),
@@ -39,6 +43,13 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         )
         .example(json!({"name": "receipts"})),
     ]
+}
+
+/// `wasi:config` is where standard components expect their secrets.
+fn hide_app_settings(extension: &mut Extension) {
+    if extension.active.as_ref().is_some_and(|active| active.http.is_some()) {
+        extension.settings.clear();
+    }
 }
 
 /// An optional filter for the extension list.

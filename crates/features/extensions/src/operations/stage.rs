@@ -1,6 +1,6 @@
 //! The first step of an install: stores a package without running it.
 
-use super::{NameInput, Owner};
+use super::{Edit, NameInput, Owner};
 use crate::{
     Extension, Extensions, Manifest, api, fence,
     http::visitors,
@@ -114,9 +114,13 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
         has_storage: compiled.has_storage(),
     };
     let component = capsules.keep(&received, &version.component_path())?;
-    let record = Record { staged: Some(version), ..old.clone() };
-    capsules.commit(&context, record.replacing(&old, &name).and(component)).await?;
-    extensions.show(&name).await
+    let edit = Edit { extensions: Arc::clone(&extensions), context, name, old };
+    if version.is_app() {
+        edit.reserve_packages().await?;
+    }
+    let record = Record { staged: Some(version), ..edit.old.clone() };
+    capsules.commit(&edit.context, record.replacing(&edit.old, &edit.name).and(component)).await?;
+    edit.show().await
 }
 
 /// Fails if a member's release could not read the manifest, or would ignore a part of it.

@@ -182,7 +182,7 @@ async fn an_app_is_failing_while_a_member_cannot_load_it() {
     shop.activate(&counter(), open_to(&[])).await;
     let disabled = shop.action("disable", json!({})).await;
     let image = disabled["active"]["image"].as_str().unwrap();
-    node.submit(sys::delete(format!("{FOLDER}/components/shop/{image}"))).await;
+    node.submit(sys::delete(format!("{FOLDER}/apps/shop/{image}"))).await;
     shop.action("enable", json!({})).await;
     until("it is failing", async || shown(&shop).await["state"] == "failing").await;
     assert!(shown(&shop).await["instances"][0]["trouble"].to_string().contains("is gone"));

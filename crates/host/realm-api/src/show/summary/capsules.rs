@@ -52,6 +52,7 @@ pub(super) fn deed(ops: &[Value]) -> Option<SummaryAction> {
 fn goes_with(part: &str, whole: &str) -> bool {
     if let Some(name) = whole.strip_prefix(EXTENSIONS) {
         return part.starts_with(&format!("/.althing/extensions/components/{name}/"))
+            || part.starts_with(&format!("/.althing/extensions/apps/{name}/"))
             || part == format!("/.althing/nodes/extensions/{name}");
     }
     match (part.split_once(ATTACHED), whole.split_once(ATTACHED)) {

@@ -8,6 +8,8 @@ export interface AppVisit {
   name: string;
   path: string | null;
   state: string | null;
+  /** Whether the app's host has not answered this browser. */
+  needsSpare: boolean;
 }
 
 export type Route =
@@ -149,7 +151,12 @@ function inApps(rest: string): Route {
   const [, name, query] = /^([^/?]+)\/open(\?.*)?$/.exec(rest) ?? [];
   if (name === undefined) return { page: "missing" };
   const given = new URLSearchParams(query);
-  const visit = { name: decode(name), path: given.get("path"), state: given.get("state") };
+  const visit = {
+    name: decode(name),
+    path: given.get("path"),
+    state: given.get("state"),
+    needsSpare: given.has("spare"),
+  };
   return { page: "open-app", visit };
 }
 

@@ -65,6 +65,7 @@ test("the way to an app survives signing in, by the form or by a link", async (t
       origin: new URL(link).origin,
       path: "/a?b=%20&token=c",
       state: "s1",
+      spare: false,
     });
     await page.getByText("The shop").waitFor();
   }

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { after, before, describe, type TestContext, test } from "node:test";
-import type { BrowserContext, Page } from "playwright-core";
+import type { Page } from "playwright-core";
 import { skip } from "./home-network/host.ts";
 import { House, PAGE } from "./home-network/house.ts";
 import { freshProfile } from "./home-network/phone.ts";
-import { addItem, loadUntilSignedIn, NEIGHBOUR, SHOPPING, Shop } from "./home-network/shop.ts";
+import { addItem, NEIGHBOUR, SHOPPING, Shop, SPARE } from "./home-network/shop.ts";
 import { goTo, press } from "./support/capsules.ts";
 import { checkPage, shows } from "./support/office.ts";
 
@@ -108,6 +108,15 @@ describe("apps on three machines", { skip }, () => {
     assert.equal(answer.visitor, "gus");
   });
 
+  test("an app has the node's service worker, and cannot register its own", async (t) => {
+    const app = await shop.openList(t, "gwen");
+    const worker = await app.evaluate(
+      "navigator.serviceWorker.ready.then((it) => it.active.scriptURL)",
+    );
+    assert.equal(worker, `${SHOPPING}/.althing/worker.js`);
+    await assert.rejects(app.evaluate('navigator.serviceWorker.register("/items")'), /403/);
+  });
+
   test("a revoked person is out at the next request", async (t) => {
     const app = await shop.openList(t, "hal");
     await house.member("kitchen").node.run("token", "revoke", "hal");
@@ -151,37 +160,42 @@ async function outlive(t: TestContext): Promise<void> {
     await house.phone.resolvesTo(new URL(SHOPPING).hostname, first.address);
     return [await shop.openList(t, "ann"), await shop.openList(t, "bob")] as const;
   });
-  for (const page of [ann, bob]) {
-    const response = await page.reload();
-    assert.equal((await response?.serverAddr())?.ipAddress, first.address);
-  }
+  const place = "?aisle=a%26b";
+  await ann.goto(`${SHOPPING}/${place}`);
   // It lacks the page's token, so it cannot sign in again unnoticed.
   const restarted = await freshProfile(t, shop.browser);
   await restarted.addCookies(await bob.context().cookies());
   await addItem(ann, "milk");
   await Promise.all([addItem(ann, "eggs"), addItem(bob, "bread")]);
+  await bob.goto(PAGE);
+  const tile = bob.getByRole("link", { name: "Shopping list" });
+  await tile.waitFor();
 
   await house.network.pullCable(first);
   const failedMs = Date.now();
-  const recover = async (what: string, profile: BrowserContext, name: string) => {
-    const page = await loadUntilSignedIn(profile, name);
+  const recover = async (what: string, page: Page, name: string, action: Promise<unknown>) => {
+    await action;
+    await page.getByText(`Signed in as ${name}`).waitFor();
     t.diagnostic(`${what}: ${Date.now() - failedMs} ms, promised within ${RELOAD_PROMISED_MS} ms`);
     const items = await page.getByLabel("To buy").locator(".name").allInnerTexts();
     assert.deepEqual(items.sort(), ["bread", "eggs", "milk"]);
-    return page;
   };
-  const restart = async () => {
-    const survivors = house.others(first).map(({ address }) => address);
-    await house.phone.resolvesTo(new URL(SHOPPING).hostname, ...survivors);
-    return recover("a browser started once the name had moved", restarted, "bob");
-  };
-  const [annAgain, bobAgain] = await Promise.all([
-    recover("a reload in ann's open browser", ann.context(), "ann"),
-    recover("a reload in bob's open browser", bob.context(), "bob"),
-    restart(),
+  await Promise.all([
+    recover("one reload", ann, "ann", ann.reload({ waitUntil: "commit" })),
+    recover("one tap on the tile", bob, "bob", tile.tap()),
   ]);
-  await addItem(annAgain, "tea");
-  await shows(bobAgain, "To buy", "tea");
+  // A browser that had waited for its cache to run out would be at the usual host.
+  for (const page of [ann, bob]) assert.match(page.url(), SPARE);
+  assert.equal(new URL(ann.url()).search, place);
+  await addItem(ann, "tea");
+  await shows(bob, "To buy", "tea");
+
+  const survivors = house.others(first).map(({ address }) => address);
+  await house.phone.resolvesTo(new URL(SHOPPING).hostname, ...survivors);
+  const later = await restarted.newPage();
+  await later.goto(SHOPPING);
+  await later.getByText("Signed in as bob").waitFor();
+  await shows(later, "To buy", "tea");
 }
 
 /** Fetches as a script of `page` would, with cookies. */

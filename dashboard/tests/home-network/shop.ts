@@ -5,14 +5,15 @@ import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
-import type { Browser, BrowserContext, Page } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { press } from "../support/capsules.ts";
 import { binary, REPOSITORY } from "../support/node.ts";
 import { type House, PAGE } from "./house.ts";
 import { freshProfile } from "./phone.ts";
-import { eventually } from "./program.ts";
 
 export const SHOPPING = "https://shopping-home.local:3000";
+/** Its spare host at any member. */
+export const SPARE = /^https:\/\/shopping-\d+--home\.local:3000\//;
 /** A second app. It has the same component, so it needs no second compilation. */
 export const NEIGHBOUR = "https://neighbour-home.local:3000";
 
@@ -72,6 +73,7 @@ export class Shop {
     const page = await (await freshProfile(t, this.browser)).newPage();
     await page.goto(`${PAGE}/#token=${await this.newToken(name, role)}`);
     await page.getByRole("heading", { name: "Machines" }).waitFor();
+    await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
     return page;
   }
 
@@ -89,21 +91,4 @@ export async function addItem(page: Page, name: string): Promise<void> {
   await page.getByLabel("Item", { exact: true }).fill(name);
   await press(page, "Add");
   await page.getByLabel("To buy").getByText(name).waitFor();
-}
-
-/** Loads the list again and again, as an impatient person would, until it greets `name`. */
-export function loadUntilSignedIn(profile: BrowserContext, name: string): Promise<Page> {
-  const timeout = 5_000;
-  return eventually(async () => {
-    // A tab whose load hangs cannot be reloaded reliably. A new one shares its connections and resolved names.
-    const page = await profile.newPage();
-    try {
-      await page.goto(SHOPPING, { timeout });
-      await page.getByText(`Signed in as ${name}`).waitFor({ timeout });
-      return page;
-    } catch (error) {
-      await page.close();
-      throw error;
-    }
-  });
 }

@@ -1,7 +1,7 @@
 //! The host names of apps. Each app has its own, so that browsers keep it apart from the page and from other apps.
 
 use crate::certificates::is_home;
-use crate::names::{LABEL_BYTES_MAX, is_label};
+use crate::names::{LABEL_BYTES_MAX, LOCAL, is_label};
 use crate::{Directory, Names};
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
@@ -53,11 +53,25 @@ impl Directory {
             || self.members.iter().flat_map(|member| member.hosts()).any(|own| own == host)
     }
 
-    /// The hosts of all apps, including `LABEL.localhost`.
+    /// The mDNS host of `app` that only this member answers for, like `shop-2--home.local`. No resolver can have another
+    /// member's address for it. No other app can have it, because an app's name never ends in a hyphen.
+    pub fn spare_host(&self, app: &str) -> Option<String> {
+        let realm = self.names.local.strip_suffix(LOCAL)?;
+        let label = shortened(format!("{app}-{}--{realm}", self.me?));
+        Some(format!("{label}{LOCAL}")).filter(|host| is_host(host))
+    }
+
+    /// Whether this member answers mDNS questions.
+    pub fn is_answering(&self) -> bool {
+        self.members.iter().any(|member| Some(member.id) == self.me && member.answers())
+    }
+
+    /// The hosts of all apps at this member, including the spare ones and `LABEL.localhost`.
     pub fn app_hosts(&self) -> Vec<String> {
         let mut hosts = Vec::new();
         for app in &self.apps {
             hosts.extend(self.names.hosts_of_app(app));
+            hosts.extend(self.spare_host(app));
             hosts.push(format!("{}.localhost", app_label(app)));
         }
         hosts.retain(|host| is_host(host) && !self.is_page_host(host));

@@ -24,6 +24,8 @@ pub struct Directory {
     pub authority: Option<Authority>,
     /// The names of the apps that this node serves.
     pub apps: BTreeSet<String>,
+    /// This node's id, if it is one of `members`.
+    pub(crate) me: Option<u64>,
     /// Whether the stored names failed to decode, in which case `names` holds the defaults.
     pub(crate) has_unreadable_names: bool,
 }
@@ -80,10 +82,12 @@ impl Directory {
         let mut all = capsules.realm().members()?;
         all.sort_by_key(|member| (!member.is_voter(), member.id));
         let members = all.iter().filter_map(|member| Member::read(view, member).transpose());
+        let members: Vec<Member> = members.collect::<Result<_>>()?;
         // Ignore errors: the CA maintenance task reports them, and the node falls back to its own CA.
         let stored = names.as_ref().and_then(|names| Stored::read(capsules, view, names).ok());
         Ok(Self {
-            members: members.collect::<Result<_>>()?,
+            me: members.iter().map(|member| member.id).find(|id| *id == capsules.realm().me()),
+            members,
             authority: stored.and_then(|stored| stored.authority),
             apps,
             has_unreadable_names: names.is_none(),
@@ -210,6 +214,17 @@ mod tests {
         for (host, port) in [("home.local", 8443), ("10.0.0.3", 3000), ("m1.lan", 3002)] {
             assert!(!house.is_origin(host, port), "{host}");
         }
+    }
+
+    #[test]
+    fn a_member_publishes_only_its_own_spare_hosts() {
+        let mut house = house(&[3000; 3]);
+        house.apps = ["shop".to_owned()].into();
+        house.me = Some(2);
+        assert_eq!(house.app_hosts(), ["shop-home.local", "shop-2--home.local", "shop.localhost"]);
+        assert!(house.is_answering());
+        house.members[1].presence = None;
+        assert!(!house.is_answering());
     }
 
     #[test]

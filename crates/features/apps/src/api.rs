@@ -49,6 +49,9 @@ pub struct AppOpenInput {
     pub path: Option<String>,
     /// The value that the app's address passed to the page. It ties the sign-in to that browser.
     pub state: Option<String>,
+    /// Prefer a host that leads only to this member, because the app's usual one leads the browser to a dead machine.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub spare: Option<bool>,
 }
 
 /// A sign-in address.

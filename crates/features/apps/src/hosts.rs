@@ -101,6 +101,16 @@ impl AppHost {
         self.page == LOCALHOST
     }
 
+    pub(crate) fn is_mdns(&self, directory: &Directory) -> bool {
+        self.page == directory.names.local
+    }
+
+    /// The app's usual origin, if this is a spare host.
+    pub(crate) fn usual_origin(&self, directory: &Directory) -> Option<Origin> {
+        directory.spare_host(&self.app).filter(|spare| *spare == self.host)?;
+        Some(Origin::new(true, directory.names.hosts_of_app(&self.app).first()?, self.port))
+    }
+
     pub(crate) fn origin(&self, is_encrypted: bool) -> Origin {
         Origin::new(is_encrypted, &self.host, self.port)
     }
@@ -119,7 +129,9 @@ impl Site {
         let of_app = |app: &str| self.hosts(directory, app).into_iter().find(|it| it.host == host);
         // A label of full length may be shortened, and then does not spell out the app's name.
         let mut shortened = installed.filter(|_| label.len() == LABEL_BYTES_MAX);
-        let mut spelled = label.rmatch_indices('-').map(|(end, _)| &label[..end]).chain([label]);
+        let prefixes = label.rmatch_indices('-').map(|(end, _)| &label[..end]).chain([label]);
+        // Two hyphens before the realm's name mark a spare host.
+        let mut spelled = prefixes.filter(|app| !app.ends_with('-'));
         let found = shortened.find_map(of_app).or_else(|| spelled.find_map(of_app))?;
         // nginx passes the host on without its port.
         Some(AppHost { port: authority.port_u16().or(found.port), ..found })
@@ -156,6 +168,21 @@ impl Site {
             })
     }
 
+    /// This member's stand-in for `usual`. Only an mDNS host has one, since other clients may not resolve such names.
+    pub(crate) fn spare_origin(
+        &self,
+        directory: &Directory,
+        app: &str,
+        usual: &Origin,
+    ) -> Option<Origin> {
+        let spare = directory.spare_host(app).filter(|_| directory.is_answering())?;
+        let hosts = self.hosts(directory, app);
+        let is_served =
+            |host: &str| hosts.iter().any(|it| it.host == host && it.is_mdns(directory));
+        (is_served(&usual.host) && is_served(&spare))
+            .then(|| Origin::new(true, &spare, Some(self.outer_port)))
+    }
+
     /// The origin of the page that signs in the visitors of `host`.
     pub(crate) fn page_origin(&self, host: &AppHost, is_encrypted: bool) -> Origin {
         // `althing page` opens the IP address, so the browser has its token there.
@@ -188,6 +215,8 @@ impl Site {
         if self.is_on_network {
             let of_realm = directory.names.hosts_of_app(app).into_iter().zip(directory.names.all());
             hosts.extend(of_realm.map(|(host, page)| pair(host, page, None)));
+            let spare = directory.spare_host(app);
+            hosts.extend(spare.map(|host| pair(host, &directory.names.local, None)));
         }
         for name in &self.configured {
             hosts.push(pair(format!("{label}.{}", name.host), &name.host, name.port));
@@ -239,8 +268,14 @@ mod tests {
 
     #[test]
     fn no_app_gets_a_host_of_the_page_or_of_a_stranger() {
-        for host in ["localhost", "home.local", "pi-home.local", "pi-proxy.test", "pi.a.localhost"]
-        {
+        for host in [
+            "localhost",
+            "home.local",
+            "pi-home.local",
+            "pi-proxy.test",
+            "pi.a.localhost",
+            "pi-2--home.local",
+        ] {
             assert!(recognise(host, "pi").is_none(), "{host}");
         }
     }

@@ -97,7 +97,11 @@ async fn open(apps: Arc<Apps>, context: Context, input: AppOpenInput) -> Result<
     // A new app needs its certificate before the browser arrives.
     apps.announce();
     let directory = apps.address.refresh().await?;
-    let origin = apps.site.app_origin(&directory, &app.name, page.as_ref())?;
+    let usual = apps.site.app_origin(&directory, &app.name, page.as_ref())?;
+    let origin = match input.spare {
+        Some(true) => apps.site.spare_origin(&directory, &app.name, &usual).unwrap_or(usual),
+        _ => usual,
+    };
     let visitor = Visitor::new(&context.caller, &app.name, app.installation);
     let ticket = apps.sessions.issue_ticket(visitor, landing).await?;
     Ok(AppOpened { url: format!("{origin}{SIGN_IN}?ticket={ticket}") })
@@ -208,7 +212,8 @@ mod tests {
         let node = TestHost::new(Vec::new()).with_capsules().node().await;
         let capsules = node.capsules();
         let cache = node.dir.path().join("compiled");
-        let extensions = node.add(|it| Extensions::new(it, &capsules, cache, Duration::from_secs(10)));
+        let extensions =
+            node.add(|it| Extensions::new(it, &capsules, cache, Duration::from_secs(10)));
         let site = Site {
             local: ([127, 0, 0, 1], 0).into(),
             outer_port: 0,

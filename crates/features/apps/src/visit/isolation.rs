@@ -27,10 +27,13 @@ const IMPOSED: [(&str, &str); 4] = [
 
 /// Whether a browser is loading a whole tab.
 pub(super) fn is_navigation(method: &Method, headers: &HeaderMap) -> bool {
+    let wants_html = || headers.get(header::ACCEPT).is_some_and(|it| contains(it, "text/html"));
     let is_document = match (text(headers, "sec-fetch-dest"), text(headers, "sec-fetch-mode")) {
+        // The node's worker has passed it on. No other origin can cause these pairs.
+        (Some("empty"), Some("navigate" | "same-origin")) => wants_html(),
         (Some(destination), _) => destination == "document",
         (None, Some(mode)) => mode == "navigate",
-        (None, None) => headers.get(header::ACCEPT).is_some_and(|it| contains(it, "text/html")),
+        (None, None) => wants_html(),
     };
     is_document && *method == Method::GET
 }
@@ -113,6 +116,16 @@ mod tests {
             let line = format!("sec-fetch-dest: {destination}");
             let passed = passes(Method::GET, &["sec-fetch-site: same-site", &line]);
             assert_eq!(passed, destination == "document", "{destination}");
+        }
+    }
+
+    #[test]
+    fn a_link_passes_through_the_worker_but_a_fetch_cannot_pose_as_one() {
+        for mode in ["navigate", "cors", "no-cors"] {
+            let line = format!("sec-fetch-mode: {mode}");
+            let lines =
+                ["sec-fetch-site: same-site", "sec-fetch-dest: empty", "accept: text/html", &line];
+            assert_eq!(passes(Method::GET, &lines), mode == "navigate", "{mode}");
         }
     }
 

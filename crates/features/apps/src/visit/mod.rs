@@ -1,6 +1,7 @@
 //! Admits visitors at an app's own host.
 
 mod cookies;
+mod failover;
 mod isolation;
 mod pages;
 pub(crate) mod sessions;
@@ -67,6 +68,9 @@ pub(crate) fn may_visit(realm: &Realm, key: &PublicKey, app: &str) -> Result<boo
 impl Visit {
     async fn serve(self, request: Request) -> Result<Response> {
         let (mut head, body) = request.into_parts();
+        if let Some(file) = self.failover_file(&head) {
+            return Ok(file);
+        }
         let origin = self.host.origin(self.is_encrypted).to_string();
         isolation::check_request(&head.method, &head.headers, &origin)?;
         if head.uri.path() == SIGN_IN {

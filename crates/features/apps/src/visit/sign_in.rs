@@ -10,7 +10,7 @@ use axum::response::Response;
 use data_encoding::HEXLOWER;
 use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 
-/// The only path at an app's host that the node keeps for itself.
+/// The path at an app's host that takes tickets.
 pub(crate) const SIGN_IN: &str = "/.althing/sign-in";
 /// Browsers drop tabs and read `\` as `/`, either of which could turn a path into another host.
 const ENCODED: &AsciiSet = &CONTROLS.add(b' ').add(b'\\').add(b'"');
@@ -42,17 +42,26 @@ fn is_state(text: &str) -> bool {
 }
 
 impl Visit {
+    /// The page's route that opens this app.
+    pub(super) fn open_url(&self) -> String {
+        let page = self.apps.site.page_origin(&self.host, self.is_encrypted);
+        format!("{page}/#/apps/{}/open", self.host.app)
+    }
+
     /// Redirects to the page, which comes back with a ticket for `path`.
     pub(super) fn send_to_page(&self, headers: &HeaderMap, path: &str) -> Response {
+        let path = local_path(path).unwrap_or_else(|| "/".to_owned());
+        // The page comes back to the usual host, so the state must be set there.
+        if let Some(usual) = self.host.usual_origin(&self.apps.address.directory()) {
+            return pages::redirect(&format!("{usual}{path}"));
+        }
         // Tabs that sign in at the same time share the cookie.
         let known = STATE.get(headers, self.is_encrypted).filter(|state| is_state(state));
         let state =
             known.map_or_else(|| HEXLOWER.encode(&rand::random::<[u8; 16]>()), str::to_owned);
-        let path = local_path(path).unwrap_or_else(|| "/".to_owned());
         let mut response = pages::redirect(&format!(
-            "{}/#/apps/{}/open?path={}&state={state}",
-            self.apps.site.page_origin(&self.host, self.is_encrypted),
-            self.host.app,
+            "{}?path={}&state={state}",
+            self.open_url(),
             utf8_percent_encode(&path, NON_ALPHANUMERIC),
         ));
         STATE.set(response.headers_mut(), self.is_encrypted, &state);
@@ -75,7 +84,7 @@ impl Visit {
                 "this sign-in began in another browser, or this one blocks cookies; allow them, and try again",
             ));
         }
-        let mut response = pages::redirect(&landing.path);
+        let mut response = pages::redirect(&self.after_sign_in(headers, &landing.path));
         match self.session(headers).await? {
             Some(session) if session.visitor == visitor => {}
             // Anybody can send a link with their own ticket. The page knows whose browser this is.

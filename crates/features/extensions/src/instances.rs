@@ -41,9 +41,11 @@ pub(crate) fn of(
         return Ok((State::Waiting, None, Vec::new()));
     };
     let mut outages = Outage::all(view, &manifest.name)?;
-    outages.retain(|it| it.run == record.run && members.iter().any(|member| member.id == it.member));
-    let outage =
-        outages.first().map(|it| format!("member {} cannot load the app: {}", it.member, it.reason));
+    outages
+        .retain(|it| it.run == record.run && members.iter().any(|member| member.id == it.member));
+    let outage = outages
+        .first()
+        .map(|it| format!("member {} cannot load the app: {}", it.member, it.reason));
     if record.only_serves() {
         let state = match outage {
             _ if record.is_disabled => State::Disabled,
@@ -51,7 +53,8 @@ pub(crate) fn of(
             None => State::Running,
         };
         let serving = |member: &v1::Member| {
-            let trouble = outages.iter().find(|it| it.member == member.id).map(|it| it.reason.clone());
+            let trouble =
+                outages.iter().find(|it| it.member == member.id).map(|it| it.reason.clone());
             let progress = Progress { run: record.run, trouble, ..Progress::default() };
             InstanceShown::of(record, member.id, Some(progress))
         };

@@ -55,7 +55,10 @@ mod supervisor;
 mod topic;
 
 pub use self::http::{
-    App, HttpBody, Sender, files::StaticFiles, link::provides_import, settings::Http,
+    App, HttpBody, Sender,
+    files::StaticFiles,
+    link::provides_import,
+    settings::Http,
     visitors::{follower_mark, visit_copies, visit_grant},
 };
 pub use api::{EventLogged, EventPage, ExtensionList};

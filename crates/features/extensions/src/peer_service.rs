@@ -114,13 +114,15 @@ impl Extensions {
     }
 
     pub(crate) async fn logs(&self, name: &str, chosen: Option<u64>) -> Result<Logs> {
-        let History { parts, silent_members } = self.history::<Logs>(name, chosen, Question::Logs).await?;
+        let History { parts, silent_members } =
+            self.history::<Logs>(name, chosen, Question::Logs).await?;
         let lines = parts.into_iter().map(|part| part.lines).collect();
         Ok(Logs { lines: merge(lines, |line: &LogLine| line.time_us), silent_members })
     }
 
     pub(crate) async fn audit(&self, name: &str, chosen: Option<u64>) -> Result<Audit> {
-        let History { parts, silent_members } = self.history::<Audit>(name, chosen, Question::Audit).await?;
+        let History { parts, silent_members } =
+            self.history::<Audit>(name, chosen, Question::Audit).await?;
         let calls = parts.into_iter().map(|part| part.calls).collect();
         Ok(Audit { calls: merge(calls, |call: &Called| call.time_us), silent_members })
     }
@@ -295,7 +297,10 @@ impl PeerService for Extensions {
                 Question::Audit => encode(&shared_state.journal.audit()),
                 Question::Logs => {
                     let lines = shared_state.lines.last(usize::MAX).into_iter();
-                    encode(&Logs { lines: lines.map(Into::into).collect(), silent_members: Vec::new() })
+                    encode(&Logs {
+                        lines: lines.map(Into::into).collect(),
+                        silent_members: Vec::new(),
+                    })
                 }
                 Question::Compile(version) => {
                     let compile = async {

@@ -139,7 +139,8 @@ impl Record {
         let Some(stored) = kv::get(view, &key)? else { return Ok(None) };
         let member_keys = Progress::of_members(view, name)?.into_keys();
         let member_keys = member_keys.map(|member| Progress::key(name, Some(member)));
-        let outage_keys = Outage::all(view, name)?.into_iter().map(|it| Outage::key(name, it.member));
+        let outage_keys =
+            Outage::all(view, name)?.into_iter().map(|it| Outage::key(name, it.member));
         let private = kv::get(view, &private_key(name))?;
         Ok(Some(Self {
             revision: stored.modify,
@@ -222,9 +223,9 @@ impl Record {
     /// The change from `old` to this record. A record without versions is deleted.
     pub(crate) fn replacing(&self, old: &Self, name: &str) -> Change {
         let key = format!("{RECORDS}{name}");
-        let unused = old
-            .versions()
-            .filter(|old| self.versions().all(|kept| kept.component_path() != old.component_path()));
+        let unused = old.versions().filter(|old| {
+            self.versions().all(|kept| kept.component_path() != old.component_path())
+        });
         let mut change =
             unused.fold(Change::default(), |change, old| change.delete(&old.component_path()));
         // No cursor advances while an app only serves. Resuming from an earlier one would replay stale events.
@@ -254,7 +255,8 @@ impl Record {
     /// Drops the defaults too, because a bare component's manifest holds the owner's values.
     fn without_settings(&self) -> Self {
         let mut public = Self { settings: BTreeMap::new(), ..self.clone() };
-        for version in public.active.iter_mut().chain(&mut public.staged).chain(&mut public.earlier) {
+        for version in public.active.iter_mut().chain(&mut public.staged).chain(&mut public.earlier)
+        {
             version.manifest.settings.clear();
         }
         public

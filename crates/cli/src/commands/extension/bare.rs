@@ -149,7 +149,10 @@ mod tests {
         let changed = json!(replacing("shop.wasm", flags).unwrap());
         assert_eq!(changed["http"], json!({"hooks": ["/a", "/b"]}));
         assert_eq!(changed["settings"], json!({"currency": "EUR", "size": "2"}));
-        assert_eq!(replacing("shop.wasm", "--name shop --hook ring").unwrap_err().kind, Kind::Invalid);
+        assert_eq!(
+            replacing("shop.wasm", "--name shop --hook ring").unwrap_err().kind,
+            Kind::Invalid
+        );
     }
 
     #[test]

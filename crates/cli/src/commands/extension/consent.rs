@@ -70,7 +70,8 @@ impl Answers {
         }
         let Some(grants) = self.to_requests(staged)? else { return Ok(None) };
         let doubts = |active| !changes.is_empty() || lacks_new_grant(active, staged, &grants);
-        let is_doubtful = extension.inherits_data() || extension.active.as_ref().is_some_and(doubts);
+        let is_doubtful =
+            extension.inherits_data() || extension.active.as_ref().is_some_and(doubts);
         let may_run = match is_asked {
             // Always prompt at least once.
             true if is_doubtful || open(staged).next().is_none() => {

@@ -160,8 +160,7 @@ pub(super) async fn bring(
         remote.out.note(&format!("{name}: replacing {old}; its data and grants stay"));
     }
     let staged = stage(remote, package, &manifest).await?;
-    let choices =
-        if package.is_bare() { choices.for_bare(&staged) } else { choices.clone() };
+    let choices = if package.is_bare() { choices.for_bare(&staged) } else { choices.clone() };
     let decided = decide(remote, staged, &choices).await;
     // Discard a failed version so that it is not left pending, except after a conflict, when a different version may be
     // staged.

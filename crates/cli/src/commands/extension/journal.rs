@@ -95,7 +95,12 @@ pub(in crate::commands) struct Tail {
 
 impl Tail {
     pub(in crate::commands) fn new(name: &str) -> Self {
-        Self { name: name.to_owned(), member: None, seen: BTreeSet::new(), silent_members: Vec::new() }
+        Self {
+            name: name.to_owned(),
+            member: None,
+            seen: BTreeSet::new(),
+            silent_members: Vec::new(),
+        }
     }
 
     /// Prints up to `wanted` of the latest new lines.

@@ -4,10 +4,7 @@ use super::{connect, find, named, status};
 use crate::{commands::confirm, prelude::*};
 use althing_extensions::{
     Extension, State, VersionShown,
-    api::{
-        EXTENSION_DISCARD, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput,
-        RollbackInput,
-    },
+    api::{EXTENSION_DISCARD, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput, RollbackInput},
 };
 use althing_operations::Op;
 

@@ -35,7 +35,11 @@ fn an_app_that_traps_grows_or_loops_fails_only_that_request() {
     let house = House::new();
     let owner = Owner(&house.user);
     let bystanders = Bystanders::of(&owner);
-    owner.install("wild", "");
+    // On a busy machine, a loop would reach the deadline for an answer before the default limit.
+    owner.install_package(
+        "wild",
+        "http = {}\nlimits = { cpu_ms_max = 250, memory_bytes_max = 16777216 }",
+    );
     let visitor = owner.visit("wild");
     for (line, reason) in [
         ("GET /trap", "unreachable"),

@@ -91,7 +91,9 @@ fn the_household_reads_neither_the_component_nor_the_settings() {
     };
     let image = shown["active"]["image"].as_str().unwrap();
     assert!(is_closed(image) && is_closed("record"));
-    assert!(!house.says("--token-file ann kv list /.althing/extensions/components/").contains(image));
+    assert!(
+        !house.says("--token-file ann kv list /.althing/extensions/components/").contains(image)
+    );
     house.says("extension disable shop");
     house.says("extension remove shop --yes");
     assert!(is_closed(image), "the trash asks for the same grant");

@@ -38,7 +38,8 @@ impl Outage {
         reason: Option<String>,
     ) -> Result<()> {
         let member = extensions.realm().me();
-        let all = extensions.inspect(Freshness::Linearizable, app, |_, view, app| Self::all(view, app));
+        let all =
+            extensions.inspect(Freshness::Linearizable, app, |_, view, app| Self::all(view, app));
         let reported_run = all.await?.iter().find(|it| it.member == member).map(|it| it.run);
         let key = Self::key(app, member);
         let change = match reason {

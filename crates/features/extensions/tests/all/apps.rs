@@ -154,7 +154,8 @@ async fn no_grant_opens_the_data_of_other_apps() {
     let node = host().node().await;
     let extensions = start(&node).await;
     let shop = Probe { node: &node, name: "shop" };
-    let steps = "(call $call (i32.const 640) (i32.const 23) (i32.const 0) (i32.const 0) (i32.const 0)
+    let steps =
+        "(call $call (i32.const 640) (i32.const 23) (i32.const 0) (i32.const 0) (i32.const 0)
         (i32.const 704) (i32.const 15) (i32.const 256))";
     let manifest = json!({"http": {}, "grants": [{"operations": [LOGS], "reason": "To test."}]});
     refused(shop.try_stage(&app(steps), manifest).await, Invalid, "data of other apps");

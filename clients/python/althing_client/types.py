@@ -277,6 +277,72 @@ class Answer(TypedDict):
     """The output in base64, if it is not JSON."""
 
 
+AppDataInput = TypedDict(
+    'AppDataInput',
+    {
+        'from': NotRequired[str | None],
+        'name': str,
+    },
+)
+
+
+class AppDataItem(TypedDict):
+    """A key of an app, with its value."""
+
+    bucket: str
+    """The name under which the app opens the bucket."""
+    key: str
+    """The key."""
+    value: NotRequired[str | None]
+    """The value, if it is text."""
+    value_base64: NotRequired[str | None]
+    """The value in base64, if it is not text."""
+
+
+class AppDataUsage(TypedDict):
+    """How much an app has stored through `wasi:keyvalue`."""
+
+    bytes: int
+    """The size of the keys and values, as they are stored."""
+    keys: int
+    """The number of keys in all its buckets."""
+
+
+class AppListed(TypedDict):
+    """An extension that answers web requests."""
+
+    description: str
+    """The description in its manifest."""
+    name: str
+    """The extension's name."""
+    title: str
+    """The title in its manifest, or else its name."""
+    url: str
+    """Its address. A browser that is not signed in there is sent to the page first."""
+
+
+class AppOpenInput(TypedDict):
+    """An app to open as the caller."""
+
+    name: str
+    """The app's name."""
+    origin: NotRequired[str | None]
+    """Where the client reaches this node, like `https://home.local:3000`. It selects among the app's addresses."""
+    path: NotRequired[str | None]
+    """The path and query to open in the app. Default: `/`."""
+    spare: NotRequired[bool | None]
+    """Prefer a host that leads only to this member, because the app's usual one leads the browser to a dead machine."""
+    state: NotRequired[str | None]
+    """The value that the app's address passed to the page. It ties the sign-in to that browser."""
+
+
+class AppOpened(TypedDict):
+    """A sign-in address."""
+
+    url: str
+    """Works once, within a minute. Whoever opens it visits the app as the caller."""
+
+
 class AppendInput(TypedDict):
     """Data to append to an upload."""
 
@@ -435,12 +501,12 @@ class AutomationTrial(TypedDict):
 
 
 class BackupFlaw(TypedDict):
-    """A backup with gaps or damage, or one that ran out of space. The next complete backup clears the flaw."""
+    """A backup with gaps or damage, or one that ran out of space or is in an unsafe place. The next good backup clears the flaw."""
 
     capsules: bool
     """Whether it should include file contents. If so, only a backup that includes them clears the flaw."""
     id: str
-    """The id of the backup. Empty if it ran out of space."""
+    """The id of the backup. Empty if it ran out of space, or is in an unsafe place."""
     reason: str
     """The error and how to fix it, separated by a semicolon."""
     to: str
@@ -875,6 +941,13 @@ CommandState: TypeAlias = Literal[
     'waiting', 'taken', 'done', 'failed', 'late', 'replaced', 'unknown'
 ]
 """The progress of a command."""
+
+
+class Companions(TypedDict):
+    """The Takeout JSON files, XMP files and Live Photo videos that belong to the requested files."""
+
+    paths: list[str]
+    """The companion file paths that the caller may read."""
 
 
 class CompanionsInput(TypedDict):
@@ -1755,6 +1828,66 @@ class HistoryOutput(TypedDict):
     """The unit of all values."""
 
 
+class HookCreateInput(TypedDict):
+    """A webhook to create."""
+
+    app: str
+    """The app's name."""
+    label: NotRequired[str | None]
+    """Names the sender, with a-z 0-9 - _. The app gets it in the header `althing-hook`. Default: the id."""
+    plain_http: NotRequired[bool]
+    """Also accept unencrypted requests from other machines. Anybody on the network can then read the secret."""
+
+
+class HookCreated(TypedDict):
+    """A new webhook."""
+
+    id: str
+    """Identifies the webhook. It is not secret."""
+    urls: list[str]
+    """An address for each path in `http.hooks`. They contain the secret, and are shown only once."""
+
+
+class HookListInput(TypedDict):
+    """Which webhooks to list."""
+
+    app: NotRequired[str | None]
+    """Only those of this app."""
+
+
+class HookListed(TypedDict):
+    """A webhook, without its secret."""
+
+    app: str
+    """The app's name."""
+    created_us: int
+    """When it was created, in microseconds since the Unix epoch."""
+    id: str
+    """Identifies the webhook."""
+    label: str
+    """Names the sender."""
+    plain_http: bool
+    """Whether it accepts unencrypted requests from other machines."""
+
+
+class HookRevokeInput(TypedDict):
+    """A webhook to revoke."""
+
+    app: str
+    """The app's name."""
+    id: str
+    """The webhook's id or label."""
+
+
+class HookRevoked(TypedDict):
+    """A webhook that no member accepts any more."""
+
+    id: str
+    """Its id."""
+    label: str
+    """Its label."""
+
+
 HouseEffectKind: TypeAlias = Literal['lost', 'at-risk', 'stops', 'unknown']
 """The severity of an effect, ordered worst first."""
 
@@ -1776,6 +1909,19 @@ HouseState: TypeAlias = Literal['well', 'catching-up', 'away', 'unfit']
 """The state of a machine."""
 
 
+class Http(TypedDict):
+    """How an extension answers HTTP requests."""
+
+    files: NotRequired[str | None]
+    """The project's folder of static files, like `public`. Building packs them into the component."""
+    hooks: NotRequired[list[str]]
+    """The paths that a webhook's secret opens, like `/ring`."""
+    title: NotRequired[str | None]
+    """The name on the app's tile. Default: the name of the extension."""
+    visitors: NotRequired[list[str]]
+    """Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`."""
+
+
 class HttpAnswer(TypedDict):
     """The response of a web server, whatever its status."""
 
@@ -1794,6 +1940,19 @@ class HttpAnswer(TypedDict):
     """The status, like 200."""
     url: str
     """The final URL after redirects."""
+
+
+class HttpInput(TypedDict):
+    """How an extension answers HTTP requests."""
+
+    files: NotRequired[str | None]
+    """The project's folder of static files, like `public`. Building packs them into the component."""
+    hooks: NotRequired[list[str]]
+    """The paths that a webhook's secret opens, like `/ring`."""
+    title: NotRequired[str | None]
+    """The name on the app's tile. Default: the name of the extension."""
+    visitors: NotRequired[list[str]]
+    """Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`."""
 
 
 class HttpRequestInput(TypedDict):
@@ -1980,7 +2139,7 @@ class InstanceInput(TypedDict):
     """An instance of an extension."""
 
     member: NotRequired[int | None]
-    """The id of the member to ask. Default: a member that runs the extension, this node first."""
+    """The id of the member to ask. Default: a member that runs the extension, this node first. For an app, all members."""
     name: str
     """The name of the extension."""
 
@@ -2431,6 +2590,8 @@ class LastBackup(TypedDict):
     """The index of the last log entry in the backed-up state."""
     is_encrypted: bool
     """Whether the backup is encrypted to the recovery key."""
+    is_on_data_disk: NotRequired[bool]
+    """Whether it shares a disk with that member's data, and would be lost with it. Omitted by older nodes."""
     is_scheduled: bool
     """Whether this was a scheduled backup."""
     member: int
@@ -2656,10 +2817,12 @@ class LoggedLine(TypedDict):
 
 
 class Logs(TypedDict):
-    """An extension's recent log lines on one node, since that node started."""
+    """An extension's recent log lines on one node, since that node started. For an app, those of all members that respond."""
 
     lines: list[LogLine]
     """The lines, oldest first."""
+    silent_members: NotRequired[list[int]]
+    """The members that did not respond, so that their lines are missing."""
 
 
 class MailFetched(TypedDict):
@@ -3058,15 +3221,6 @@ class Names(TypedDict):
 
     names: list[Named]
     """Names that this node knows for public keys. A key may have several."""
-
-
-class NasPreview(TypedDict):
-    """A small copy of a picture or video, in a folder beside it."""
-
-    path: str
-    """The preview's path."""
-    relative: str
-    """The same path relative to the photo's folder, like `@eaDir/a.jpg/SYNOPHOTO_THUMB_XL.jpg`."""
 
 
 class Need(TypedDict):
@@ -4526,8 +4680,6 @@ class SharedLink(TypedDict):
 class SharedLinks(TypedDict):
     """The links of a folder."""
 
-    is_mounted: NotRequired[bool]
-    """Whether the folder is in a mount. Only a guest token can share there, and it shows whatever is at its paths."""
     links: list[SharedLink]
     """The links, sorted by their first path. Empty for a guest."""
 
@@ -6118,11 +6270,31 @@ class AlarmTrial(TypedDict):
     """The delivery to each receiver. Empty if the alarm has no receiver."""
 
 
+class AppDataPage(TypedDict):
+    """A page of an app's data."""
+
+    items: list[AppDataItem]
+    """Grouped by bucket, and otherwise in no particular order."""
+    next: NotRequired[str | None]
+    """Where the next page starts, if there is one."""
+    stored: AppDataUsage
+    """The totals of all pages."""
+
+
+class AppList(TypedDict):
+    """The apps that the caller may visit."""
+
+    apps: list[AppListed]
+    """Sorted by name."""
+
+
 class Audit(TypedDict):
-    """The last calls of an extension on one node, since that node started."""
+    """The last calls of an extension on one node, since that node started. For an app, those of all members that respond."""
 
     calls: list[Called]
     """The calls, oldest first."""
+    silent_members: NotRequired[list[int]]
+    """The members that did not respond, so that their calls are missing."""
 
 
 class AuditPage(TypedDict):
@@ -6307,15 +6479,6 @@ class Commands(TypedDict):
     """The last commands, newest first."""
     machines: list[Target]
     """The members that have or had a board, and the spokes, by name."""
-
-
-class Companions(TypedDict):
-    """The Takeout JSON files, XMP files and Live Photo videos that belong to the requested files."""
-
-    paths: list[str]
-    """The companion file paths that the caller may read."""
-    previews: NotRequired[list[NasPreview]]
-    """The previews that a NAS has made. They are not in `paths`, because they must keep their subfolders."""
 
 
 class Concluded(TypedDict):
@@ -6651,6 +6814,13 @@ class GrantsInput(TypedDict):
     """The grants."""
     name: str
     """The name of the extension."""
+
+
+class HookList(TypedDict):
+    """The webhooks of installed apps."""
+
+    hooks: list[HookListed]
+    """Sorted by app, then by age."""
 
 
 class HouseEffect(TypedDict):
@@ -7165,7 +7335,7 @@ class MoveStep(TypedDict):
     next: NotRequired[str | None]
     """Set if more work may remain. Pass it as `after` in the next call."""
     paths: list[str]
-    """The old paths of the moved files."""
+    """The old paths of the moved files, including those that follow a photo into a private folder."""
     unsigned: NotRequired[Unsigned | None]
     """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
@@ -7611,6 +7781,10 @@ class VersionShown(TypedDict):
     """The description in the manifest."""
     events: list[str]
     """The paths that it watches."""
+    has_storage: NotRequired[bool]
+    """Whether it imports `wasi:keyvalue`."""
+    http: NotRequired[Http | None]
+    """Present if it is an app."""
     id: str
     """Identifies the component, manifest and publisher together."""
     image: str
@@ -7838,7 +8012,7 @@ class Extension(TypedDict):
     active: VersionShown | None
     """The version that is running."""
     cautions: list[str]
-    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    """The sentences of `waits_for` that are about limits, the publisher, visitors, webhooks or storage, and not about grants."""
     earlier: list[VersionShown]
     """Versions available for rollback, most recently active first."""
     grants: list[Granted]
@@ -7861,8 +8035,12 @@ class Extension(TypedDict):
     """The version that is waiting to be activated."""
     state: ExtensionState
     """The state that its nodes last reported. If one instance is failing, so is the extension."""
+    stored: NotRequired[AppDataUsage | None]
+    """What it has stored through `wasi:keyvalue`, if anything. Removing the extension keeps this data."""
     trouble: str | None
     """If it is failing, the reason."""
+    visitors: NotRequired[list[str]]
+    """The subjects that hold a grant to open this app. Owners need none."""
     waits_for: list[str]
     """What the owner must approve before the staged version can run, one sentence each."""
 
@@ -7883,6 +8061,8 @@ class ExtensionManifestInput(TypedDict):
     """The extension is notified of changes at these paths and below them. It requires `sys/list` there."""
     grants: NotRequired[list[RequestInput]]
     """The requested grants."""
+    http: NotRequired[HttpInput | None]
+    """Makes the extension an app, which answers HTTP requests on every member."""
     limits: NotRequired[LimitsInput]
     """Resource limits."""
     name: str
@@ -8467,6 +8647,10 @@ ActionAlarmSetV1Input = AlarmSetInput
 ActionAlarmSetV1Output = AlarmShown
 ActionAlarmTryV1Input = AlarmNameInput
 ActionAlarmTryV1Output = AlarmTrial
+ActionAppOpenV1Input = AppOpenInput
+ActionAppOpenV1Output = AppOpened
+ActionAppSignOutV1Input = NothingInput
+ActionAppSignOutV1Output = Nothing
 ActionAutomationPauseV1Input = PauseInput
 ActionAutomationPauseV1Output = Automation
 ActionAutomationRemoveV1Input = AlarmNameInput
@@ -8523,6 +8707,8 @@ ActionExtensionDiscardV1Input = ExtensionNameInput
 ActionExtensionDiscardV1Output = Nothing
 ActionExtensionEnableV1Input = ExtensionNameInput
 ActionExtensionEnableV1Output = Extension
+ActionExtensionEraseV1Input = ExtensionNameInput
+ActionExtensionEraseV1Output = Nothing
 ActionExtensionGrantV1Input = GrantsInput
 ActionExtensionGrantV1Output = Extension
 ActionExtensionRekeyV1Input = NothingInput
@@ -8547,6 +8733,10 @@ ActionGrantAddV1Input = GrantAddInput
 ActionGrantAddV1Output = AddOutput
 ActionGrantRevokeV1Input = RevokeInput
 ActionGrantRevokeV1Output = Done
+ActionHookCreateV1Input = HookCreateInput
+ActionHookCreateV1Output = HookCreated
+ActionHookRevokeV1Input = HookRevokeInput
+ActionHookRevokeV1Output = HookRevoked
 ActionHttpRequestV1Input = HttpRequestInput
 ActionHttpRequestV1Output = HttpAnswer
 ActionImagePrepareV1Input = ImageInput
@@ -8760,6 +8950,8 @@ QueryAlarmListV1Input = NothingInput
 QueryAlarmListV1Output = AlarmList
 QueryAlarmShowV1Input = AlarmNameInput
 QueryAlarmShowV1Output = AlarmDetails
+QueryAppListV1Input = NothingInput
+QueryAppListV1Output = AppList
 QueryAuditListV1Input = AuditInput
 QueryAuditListV1Output = AuditPage
 QueryAutomationListV1Input = NothingInput
@@ -8808,6 +9000,8 @@ QueryEventsSubscribeV1Input = SubscribeInput
 QueryEventsSubscribeV1Output = EventPage
 QueryExtensionAuditV1Input = InstanceInput
 QueryExtensionAuditV1Output = Audit
+QueryExtensionDataV1Input = AppDataInput
+QueryExtensionDataV1Output = AppDataPage
 QueryExtensionListV1Input = ExtensionListInput
 QueryExtensionListV1Output = ExtensionList
 QueryExtensionLogsV1Input = InstanceInput
@@ -8818,6 +9012,8 @@ QueryGenesisShowV1Input = NothingInput
 QueryGenesisShowV1Output = GenesisShown
 QueryGrantListV1Input = NothingInput
 QueryGrantListV1Output = Grants
+QueryHookListV1Input = HookListInput
+QueryHookListV1Output = HookList
 QueryHouseShowV1Input = NothingInput
 QueryHouseShowV1Output = House
 QueryHouseWithoutV1Input = WithoutInput

@@ -97,6 +97,16 @@ export interface Operations {
     input: components["schemas"]["ActionAlarmTryV1Input"];
     output: components["schemas"]["ActionAlarmTryV1Output"];
   };
+  /** Makes an address that signs a browser in to an app as the caller. It works once, within a minute. Requires the grant app/visit at the path that the input gives (name). */
+  "action:app.open.v1": {
+    input: components["schemas"]["ActionAppOpenV1Input"];
+    output: components["schemas"]["ActionAppOpenV1Output"];
+  };
+  /** Signs the caller's token out of all apps, in every browser. Requires no grant. */
+  "action:app.sign_out.v1": {
+    input: components["schemas"]["ActionAppSignOutV1Input"];
+    output: components["schemas"]["ActionAppSignOutV1Output"];
+  };
   /** Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.pause.v1": {
     input: components["schemas"]["ActionAutomationPauseV1Input"];
@@ -237,6 +247,11 @@ export interface Operations {
     input: components["schemas"]["ActionExtensionEnableV1Input"];
     output: components["schemas"]["ActionExtensionEnableV1Output"];
   };
+  /** Deletes what a disabled or removed app has stored through wasi:keyvalue. The log and backups keep their copies. Requires the grant sys/put at /.althing. */
+  "action:extension.erase.v1": {
+    input: components["schemas"]["ActionExtensionEraseV1Input"];
+    output: components["schemas"]["ActionExtensionEraseV1Output"];
+  };
   /** Gives grants to an extension. Also requires sys/grant. Requires the grant sys/put at /.althing. */
   "action:extension.grant.v1": {
     input: components["schemas"]["ActionExtensionGrantV1Input"];
@@ -252,7 +267,7 @@ export interface Operations {
     input: components["schemas"]["ActionExtensionReloadV1Input"];
     output: components["schemas"]["ActionExtensionReloadV1Output"];
   };
-  /** Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay. Requires the grant sys/put at /.althing. */
+  /** Deletes a disabled extension, with its versions, grants, visitors, subscriptions and own credentials, and cancels its open jobs. Its entries, sidecars and stored data stay. Requires the grant sys/put at /.althing. */
   "action:extension.remove.v1": {
     input: components["schemas"]["ActionExtensionRemoveV1Input"];
     output: components["schemas"]["ActionExtensionRemoveV1Output"];
@@ -262,7 +277,7 @@ export interface Operations {
     input: components["schemas"]["ActionExtensionRevokeV1Input"];
     output: components["schemas"]["ActionExtensionRevokeV1Output"];
   };
-  /** Runs an earlier version. The grants stay as they are. Requires the grant sys/put at /.althing. */
+  /** Runs an earlier version. Its grants stay as they are; an app gets that version's visitors. Requires the grant sys/put at /.althing. */
   "action:extension.rollback.v1": {
     input: components["schemas"]["ActionExtensionRollbackV1Input"];
     output: components["schemas"]["ActionExtensionRollbackV1Output"];
@@ -296,6 +311,16 @@ export interface Operations {
   "action:grant.revoke.v1": {
     input: components["schemas"]["ActionGrantRevokeV1Input"];
     output: components["schemas"]["ActionGrantRevokeV1Output"];
+  };
+  /** Makes a secret address at which an app takes webhooks. It is shown only once. Requires the grant sys/put at /.althing/hooks/. */
+  "action:hook.create.v1": {
+    input: components["schemas"]["ActionHookCreateV1Input"];
+    output: components["schemas"]["ActionHookCreateV1Output"];
+  };
+  /** Revokes a webhook at every member. Requires the grant sys/put at /.althing/hooks/. */
+  "action:hook.revoke.v1": {
+    input: components["schemas"]["ActionHookRevokeV1Input"];
+    output: components["schemas"]["ActionHookRevokeV1Output"];
   };
   /** Sends a request with any method to a web server. The response can be stored as a file. Requires the grant node/http_get, http_post, http_put, http_patch, http_delete at the path that the input gives (url). */
   "action:http.request.v1": {
@@ -822,6 +847,11 @@ export interface Operations {
     input: components["schemas"]["QueryAlarmShowV1Input"];
     output: components["schemas"]["QueryAlarmShowV1Output"];
   };
+  /** Lists the apps that the caller may visit. Requires no grant. */
+  "query:app.list.v1": {
+    input: components["schemas"]["QueryAppListV1Input"];
+    output: components["schemas"]["QueryAppListV1Output"];
+  };
   /** Lists the instructions of the log, each with its author, its time and the grants that allowed it. Requires the grant sys/log_read. */
   "query:audit.list.v1": {
     input: components["schemas"]["QueryAuditListV1Input"];
@@ -942,6 +972,11 @@ export interface Operations {
     input: components["schemas"]["QueryExtensionAuditV1Input"];
     output: components["schemas"]["QueryExtensionAuditV1Output"];
   };
+  /** Lists what an app has stored through wasi:keyvalue, even after its removal. Requires the grant sys/grant. */
+  "query:extension.data.v1": {
+    input: components["schemas"]["QueryExtensionDataV1Input"];
+    output: components["schemas"]["QueryExtensionDataV1Output"];
+  };
   /** Lists the extensions, with their states, instances, lags, versions and grants. Requires the grant sys/programs. */
   "query:extension.list.v1": {
     input: components["schemas"]["QueryExtensionListV1Input"];
@@ -966,6 +1001,11 @@ export interface Operations {
   "query:grant.list.v1": {
     input: components["schemas"]["QueryGrantListV1Input"];
     output: components["schemas"]["QueryGrantListV1Output"];
+  };
+  /** Lists the webhooks of apps, without their secrets. Requires the grant sys/list at /.althing/hooks/. */
+  "query:hook.list.v1": {
+    input: components["schemas"]["QueryHookListV1Input"];
+    output: components["schemas"]["QueryHookListV1Output"];
   };
   /** Summarises the problems that need attention, and the state of each machine. Requires the grant sys/status. */
   "query:house.show.v1": {
@@ -1412,6 +1452,10 @@ export interface components {
         ActionAlarmSetV1Output: components["schemas"]["AlarmShown"];
         ActionAlarmTryV1Input: components["schemas"]["AlarmNameInput"];
         ActionAlarmTryV1Output: components["schemas"]["AlarmTrial"];
+        ActionAppOpenV1Input: components["schemas"]["AppOpenInput"];
+        ActionAppOpenV1Output: components["schemas"]["AppOpened"];
+        ActionAppSignOutV1Input: components["schemas"]["NothingInput"];
+        ActionAppSignOutV1Output: components["schemas"]["Nothing"];
         ActionAutomationPauseV1Input: components["schemas"]["PauseInput"];
         ActionAutomationPauseV1Output: components["schemas"]["Automation"];
         ActionAutomationRemoveV1Input: components["schemas"]["AlarmNameInput"];
@@ -1468,6 +1512,8 @@ export interface components {
         ActionExtensionDiscardV1Output: components["schemas"]["Nothing"];
         ActionExtensionEnableV1Input: components["schemas"]["ExtensionNameInput"];
         ActionExtensionEnableV1Output: components["schemas"]["Extension"];
+        ActionExtensionEraseV1Input: components["schemas"]["ExtensionNameInput"];
+        ActionExtensionEraseV1Output: components["schemas"]["Nothing"];
         ActionExtensionGrantV1Input: components["schemas"]["GrantsInput"];
         ActionExtensionGrantV1Output: components["schemas"]["Extension"];
         ActionExtensionRekeyV1Input: components["schemas"]["NothingInput"];
@@ -1492,6 +1538,10 @@ export interface components {
         ActionGrantAddV1Output: components["schemas"]["AddOutput"];
         ActionGrantRevokeV1Input: components["schemas"]["RevokeInput"];
         ActionGrantRevokeV1Output: components["schemas"]["Done"];
+        ActionHookCreateV1Input: components["schemas"]["HookCreateInput"];
+        ActionHookCreateV1Output: components["schemas"]["HookCreated"];
+        ActionHookRevokeV1Input: components["schemas"]["HookRevokeInput"];
+        ActionHookRevokeV1Output: components["schemas"]["HookRevoked"];
         ActionHttpRequestV1Input: components["schemas"]["HttpRequestInput"];
         ActionHttpRequestV1Output: components["schemas"]["HttpAnswer"];
         ActionImagePrepareV1Input: components["schemas"]["ImageInput"];
@@ -2018,6 +2068,74 @@ export interface components {
             /** @description The output in base64, if it is not JSON. */
             output_base64?: string | null;
         };
+        /** @description The app whose data to list. */
+        AppDataInput: {
+            /** @description The `next` of the previous page. */
+            from?: string | null;
+            /** @description The name of the extension. */
+            name: string;
+        };
+        /** @description A key of an app, with its value. */
+        AppDataItem: {
+            /** @description The name under which the app opens the bucket. */
+            bucket: string;
+            /** @description The key. */
+            key: string;
+            /** @description The value, if it is text. */
+            value?: string | null;
+            /** @description The value in base64, if it is not text. */
+            value_base64?: string | null;
+        };
+        /** @description A page of an app's data. */
+        AppDataPage: {
+            /** @description Grouped by bucket, and otherwise in no particular order. */
+            items: components["schemas"]["AppDataItem"][];
+            /** @description Where the next page starts, if there is one. */
+            next?: string | null;
+            /** @description The totals of all pages. */
+            stored: components["schemas"]["AppDataUsage"];
+        };
+        /** @description How much an app has stored through `wasi:keyvalue`. */
+        AppDataUsage: {
+            /** @description The size of the keys and values, as they are stored. */
+            bytes: number;
+            /** @description The number of keys in all its buckets. */
+            keys: number;
+        };
+        /** @description The apps that the caller may visit. */
+        AppList: {
+            /** @description Sorted by name. */
+            apps: components["schemas"]["AppListed"][];
+        };
+        /** @description An extension that answers web requests. */
+        AppListed: {
+            /** @description The description in its manifest. */
+            description: string;
+            /** @description The extension's name. */
+            name: string;
+            /** @description The title in its manifest, or else its name. */
+            title: string;
+            /** @description Its address. A browser that is not signed in there is sent to the page first. */
+            url: string;
+        };
+        /** @description An app to open as the caller. */
+        AppOpenInput: {
+            /** @description The app's name. */
+            name: string;
+            /** @description Where the client reaches this node, like `https://home.local:3000`. It selects among the app's addresses. */
+            origin?: string | null;
+            /** @description The path and query to open in the app. Default: `/`. */
+            path?: string | null;
+            /** @description Prefer a host that leads only to this member, because the app's usual one leads the browser to a dead machine. */
+            spare?: boolean | null;
+            /** @description The value that the app's address passed to the page. It ties the sign-in to that browser. */
+            state?: string | null;
+        };
+        /** @description A sign-in address. */
+        AppOpened: {
+            /** @description Works once, within a minute. Whoever opens it visits the app as the caller. */
+            url: string;
+        };
         /** @description Data to append to an upload. */
         AppendInput: {
             /** @description The bytes, in base64. */
@@ -2051,10 +2169,12 @@ export interface components {
             /** @description The number of bytes. */
             size: number;
         };
-        /** @description The last calls of an extension on one node, since that node started. */
+        /** @description The last calls of an extension on one node, since that node started. For an app, those of all members that respond. */
         Audit: {
             /** @description The calls, oldest first. */
             calls: components["schemas"]["Called"][];
+            /** @description The members that did not respond, so that their calls are missing. */
+            silent_members?: number[];
         };
         /** @description A grant under which an instruction ran. */
         AuditGrant: {
@@ -2346,11 +2466,11 @@ export interface components {
             /** @description The number of streams. */
             streams: number;
         };
-        /** @description A backup with gaps or damage, or one that ran out of space. The next complete backup clears the flaw. */
+        /** @description A backup with gaps or damage, or one that ran out of space or is in an unsafe place. The next good backup clears the flaw. */
         BackupFlaw: {
             /** @description Whether it should include file contents. If so, only a backup that includes them clears the flaw. */
             capsules: boolean;
-            /** @description The id of the backup. Empty if it ran out of space. */
+            /** @description The id of the backup. Empty if it ran out of space, or is in an unsafe place. */
             id: string;
             /** @description The error and how to fix it, separated by a semicolon. */
             reason: string;
@@ -2913,8 +3033,6 @@ export interface components {
         Companions: {
             /** @description The companion file paths that the caller may read. */
             paths: string[];
-            /** @description The previews that a NAS has made. They are not in `paths`, because they must keep their subfolders. */
-            previews?: components["schemas"]["NasPreview"][];
         };
         /** @description The pictures and videos to find companion files for. */
         CompanionsInput: {
@@ -3706,7 +3824,7 @@ export interface components {
         Extension: {
             /** @description The version that is running. */
             active: components["schemas"]["VersionShown"] | null;
-            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            /** @description The sentences of `waits_for` that are about limits, the publisher, visitors, webhooks or storage, and not about grants. */
             cautions: string[];
             /** @description Versions available for rollback, most recently active first. */
             earlier: components["schemas"]["VersionShown"][];
@@ -3735,8 +3853,12 @@ export interface components {
             staged: components["schemas"]["VersionShown"] | null;
             /** @description The state that its nodes last reported. If one instance is failing, so is the extension. */
             state: components["schemas"]["ExtensionState"];
+            /** @description What it has stored through `wasi:keyvalue`, if anything. Removing the extension keeps this data. */
+            stored?: components["schemas"]["AppDataUsage"] | null;
             /** @description If it is failing, the reason. */
             trouble: string | null;
+            /** @description The subjects that hold a grant to open this app. Owners need none. */
+            visitors?: string[];
             /** @description What the owner must approve before the staged version can run, one sentence each. */
             waits_for: string[];
         };
@@ -3786,6 +3908,8 @@ export interface components {
              * @default []
              */
             grants?: components["schemas"]["RequestInput"][];
+            /** @description Makes the extension an app, which answers HTTP requests on every member. */
+            http?: components["schemas"]["HttpInput"] | null;
             /**
              * @description Resource limits.
              * @default {
@@ -4234,6 +4358,62 @@ export interface components {
             /** @description The steps of this page. */
             steps: components["schemas"]["ShownStep"][];
         };
+        /** @description A webhook to create. */
+        HookCreateInput: {
+            /** @description The app's name. */
+            app: string;
+            /** @description Names the sender, with a-z 0-9 - _. The app gets it in the header `althing-hook`. Default: the id. */
+            label?: string | null;
+            /**
+             * @description Also accept unencrypted requests from other machines. Anybody on the network can then read the secret.
+             * @default false
+             */
+            plain_http?: boolean;
+        };
+        /** @description A new webhook. */
+        HookCreated: {
+            /** @description Identifies the webhook. It is not secret. */
+            id: string;
+            /** @description An address for each path in `http.hooks`. They contain the secret, and are shown only once. */
+            urls: string[];
+        };
+        /** @description The webhooks of installed apps. */
+        HookList: {
+            /** @description Sorted by app, then by age. */
+            hooks: components["schemas"]["HookListed"][];
+        };
+        /** @description Which webhooks to list. */
+        HookListInput: {
+            /** @description Only those of this app. */
+            app?: string | null;
+        };
+        /** @description A webhook, without its secret. */
+        HookListed: {
+            /** @description The app's name. */
+            app: string;
+            /** @description When it was created, in microseconds since the Unix epoch. */
+            created_us: number;
+            /** @description Identifies the webhook. */
+            id: string;
+            /** @description Names the sender. */
+            label: string;
+            /** @description Whether it accepts unencrypted requests from other machines. */
+            plain_http: boolean;
+        };
+        /** @description A webhook to revoke. */
+        HookRevokeInput: {
+            /** @description The app's name. */
+            app: string;
+            /** @description The webhook's id or label. */
+            id: string;
+        };
+        /** @description A webhook that no member accepts any more. */
+        HookRevoked: {
+            /** @description Its id. */
+            id: string;
+            /** @description Its label. */
+            label: string;
+        };
         /** @description The realm's status at one moment. Times are absolute, so the status of an idle realm does not change. */
         House: {
             /** @description Number of voters that are responding. */
@@ -4316,6 +4496,17 @@ export interface components {
          * @enum {string}
          */
         HouseState: "well" | "catching-up" | "away" | "unfit";
+        /** @description How an extension answers HTTP requests. */
+        Http: {
+            /** @description The project's folder of static files, like `public`. Building packs them into the component. */
+            files?: string | null;
+            /** @description The paths that a webhook's secret opens, like `/ring`. */
+            hooks?: string[];
+            /** @description The name on the app's tile. Default: the name of the extension. */
+            title?: string | null;
+            /** @description Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`. */
+            visitors?: string[];
+        };
         /** @description The response of a web server, whatever its status. */
         HttpAnswer: {
             /** @description The body, if it is UTF-8. */
@@ -4335,6 +4526,17 @@ export interface components {
             status: number;
             /** @description The final URL after redirects. */
             url: string;
+        };
+        /** @description How an extension answers HTTP requests. */
+        HttpInput: {
+            /** @description The project's folder of static files, like `public`. Building packs them into the component. */
+            files?: string | null;
+            /** @description The paths that a webhook's secret opens, like `/ring`. */
+            hooks?: string[];
+            /** @description The name on the app's tile. Default: the name of the extension. */
+            title?: string | null;
+            /** @description Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`. */
+            visitors?: string[];
         };
         /** @description A request to a web server. */
         HttpRequestInput: {
@@ -4545,7 +4747,7 @@ export interface components {
         };
         /** @description An instance of an extension. */
         InstanceInput: {
-            /** @description The id of the member to ask. Default: a member that runs the extension, this node first. */
+            /** @description The id of the member to ask. Default: a member that runs the extension, this node first. For an app, all members. */
             member?: number | null;
             /** @description The name of the extension. */
             name: string;
@@ -5122,6 +5324,8 @@ export interface components {
             index: number;
             /** @description Whether the backup is encrypted to the recovery key. */
             is_encrypted: boolean;
+            /** @description Whether it shares a disk with that member's data, and would be lost with it. Omitted by older nodes. */
+            is_on_data_disk?: boolean;
             /** @description Whether this was a scheduled backup. */
             is_scheduled: boolean;
             /** @description The id of the member that took the backup. */
@@ -5440,10 +5644,12 @@ export interface components {
             /** @description The text. */
             text: string;
         };
-        /** @description An extension's recent log lines on one node, since that node started. */
+        /** @description An extension's recent log lines on one node, since that node started. For an app, those of all members that respond. */
         Logs: {
             /** @description The lines, oldest first. */
             lines: components["schemas"]["LogLine"][];
+            /** @description The members that did not respond, so that their lines are missing. */
+            silent_members?: number[];
         };
         /** @description A machine of the realm. */
         Machine: {
@@ -5940,7 +6146,7 @@ export interface components {
             index?: number | null;
             /** @description Set if more work may remain. Pass it as `after` in the next call. */
             next?: string | null;
-            /** @description The old paths of the moved files. */
+            /** @description The old paths of the moved files, including those that follow a photo into a private folder. */
             paths: string[];
             /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
@@ -6156,13 +6362,6 @@ export interface components {
         Names: {
             /** @description Names that this node knows for public keys. A key may have several. */
             names: components["schemas"]["Named"][];
-        };
-        /** @description A small copy of a picture or video, in a folder beside it. */
-        NasPreview: {
-            /** @description The preview's path. */
-            path: string;
-            /** @description The same path relative to the photo's folder, like `@eaDir/a.jpg/SYNOPHOTO_THUMB_XL.jpg`. */
-            relative: string;
         };
         /** @description A fault that needs manual attention. */
         Need: {
@@ -7133,6 +7332,8 @@ export interface components {
         QueryAlarmListV1Output: components["schemas"]["AlarmList"];
         QueryAlarmShowV1Input: components["schemas"]["AlarmNameInput"];
         QueryAlarmShowV1Output: components["schemas"]["AlarmDetails"];
+        QueryAppListV1Input: components["schemas"]["NothingInput"];
+        QueryAppListV1Output: components["schemas"]["AppList"];
         QueryAuditListV1Input: components["schemas"]["AuditInput"];
         QueryAuditListV1Output: components["schemas"]["AuditPage"];
         QueryAutomationListV1Input: components["schemas"]["NothingInput"];
@@ -7181,6 +7382,8 @@ export interface components {
         QueryEventsSubscribeV1Output: components["schemas"]["EventPage"];
         QueryExtensionAuditV1Input: components["schemas"]["InstanceInput"];
         QueryExtensionAuditV1Output: components["schemas"]["Audit"];
+        QueryExtensionDataV1Input: components["schemas"]["AppDataInput"];
+        QueryExtensionDataV1Output: components["schemas"]["AppDataPage"];
         QueryExtensionListV1Input: components["schemas"]["ExtensionListInput"];
         QueryExtensionListV1Output: components["schemas"]["ExtensionList"];
         QueryExtensionLogsV1Input: components["schemas"]["InstanceInput"];
@@ -7191,6 +7394,8 @@ export interface components {
         QueryGenesisShowV1Output: components["schemas"]["GenesisShown"];
         QueryGrantListV1Input: components["schemas"]["NothingInput"];
         QueryGrantListV1Output: components["schemas"]["Grants"];
+        QueryHookListV1Input: components["schemas"]["HookListInput"];
+        QueryHookListV1Output: components["schemas"]["HookList"];
         QueryHouseShowV1Input: components["schemas"]["NothingInput"];
         QueryHouseShowV1Output: components["schemas"]["House"];
         QueryHouseWithoutV1Input: components["schemas"]["WithoutInput"];
@@ -8058,8 +8263,6 @@ export interface components {
         };
         /** @description The links of a folder. */
         SharedLinks: {
-            /** @description Whether the folder is in a mount. Only a guest token can share there, and it shows whatever is at its paths. */
-            is_mounted?: boolean;
             /** @description The links, sorted by their first path. Empty for a guest. */
             links: components["schemas"]["SharedLink"][];
         };
@@ -9626,6 +9829,10 @@ export interface components {
             description: string;
             /** @description The paths that it watches. */
             events: string[];
+            /** @description Whether it imports `wasi:keyvalue`. */
+            has_storage?: boolean;
+            /** @description Present if it is an app. */
+            http?: components["schemas"]["Http"] | null;
             /** @description Identifies the component, manifest and publisher together. */
             id: string;
             /** @description BLAKE3 of the component. */

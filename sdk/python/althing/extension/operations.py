@@ -97,6 +97,10 @@ class Queries:
         """Shows an alarm with its latest notices. Also requires the grant to read its series. Requires the grant sys/status."""
         return self._call("query:alarm.show.v1", input)
 
+    def app_list(self, input: types.QueryAppListV1Input | None = None) -> types.QueryAppListV1Output:
+        """Lists the apps that the caller may visit. Requires no grant."""
+        return self._call("query:app.list.v1", input)
+
     def audit_list(self, input: types.QueryAuditListV1Input | None = None) -> types.QueryAuditListV1Output:
         """Lists the instructions of the log, each with its author, its time and the grants that allowed it. Requires the grant sys/log_read."""
         return self._call("query:audit.list.v1", input)
@@ -193,6 +197,10 @@ class Queries:
         """Returns the last calls of an extension, from the journal of the node that runs it. Requires the grant sys/log_read."""
         return self._call("query:extension.audit.v1", input)
 
+    def extension_data(self, input: types.QueryExtensionDataV1Input) -> types.QueryExtensionDataV1Output:
+        """Lists what an app has stored through wasi:keyvalue, even after its removal. Requires the grant sys/grant."""
+        return self._call("query:extension.data.v1", input)
+
     def extension_list(self, input: types.QueryExtensionListV1Input | None = None) -> types.QueryExtensionListV1Output:
         """Lists the extensions, with their states, instances, lags, versions and grants. Requires the grant sys/programs."""
         return self._call("query:extension.list.v1", input)
@@ -212,6 +220,10 @@ class Queries:
     def grant_list(self, input: types.QueryGrantListV1Input | None = None) -> types.QueryGrantListV1Output:
         """Lists all grants. Requires the grant sys/grants."""
         return self._call("query:grant.list.v1", input)
+
+    def hook_list(self, input: types.QueryHookListV1Input | None = None) -> types.QueryHookListV1Output:
+        """Lists the webhooks of apps, without their secrets. Requires the grant sys/list at /.althing/hooks/."""
+        return self._call("query:hook.list.v1", input)
 
     def house_show(self, input: types.QueryHouseShowV1Input | None = None) -> types.QueryHouseShowV1Output:
         """Summarises the problems that need attention, and the state of each machine. Requires the grant sys/status."""
@@ -592,6 +604,14 @@ class Actions:
         """Sends a test notice to each receiver of an alarm, and reports which receivers accepted it. Requires the grant sys/alarm at the path that the input gives (name)."""
         return self._call("action:alarm.try.v1", input)
 
+    def app_open(self, input: types.ActionAppOpenV1Input) -> types.ActionAppOpenV1Output:
+        """Makes an address that signs a browser in to an app as the caller. It works once, within a minute. Requires the grant app/visit at the path that the input gives (name)."""
+        return self._call("action:app.open.v1", input)
+
+    def app_sign_out(self, input: types.ActionAppSignOutV1Input | None = None) -> types.ActionAppSignOutV1Output:
+        """Signs the caller's token out of all apps, in every browser. Requires no grant."""
+        return self._call("action:app.sign_out.v1", input)
+
     def automation_pause(self, input: types.ActionAutomationPauseV1Input) -> types.ActionAutomationPauseV1Output:
         """Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.pause.v1", input)
@@ -704,6 +724,10 @@ class Actions:
         """Lets a disabled extension run again. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.enable.v1", input)
 
+    def extension_erase(self, input: types.ActionExtensionEraseV1Input) -> types.ActionExtensionEraseV1Output:
+        """Deletes what a disabled or removed app has stored through wasi:keyvalue. The log and backups keep their copies. Requires the grant sys/put at /.althing."""
+        return self._call("action:extension.erase.v1", input)
+
     def extension_grant(self, input: types.ActionExtensionGrantV1Input) -> types.ActionExtensionGrantV1Output:
         """Gives grants to an extension. Also requires sys/grant. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.grant.v1", input)
@@ -717,7 +741,7 @@ class Actions:
         return self._call("action:extension.reload.v1", input)
 
     def extension_remove(self, input: types.ActionExtensionRemoveV1Input) -> types.ActionExtensionRemoveV1Output:
-        """Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay. Requires the grant sys/put at /.althing."""
+        """Deletes a disabled extension, with its versions, grants, visitors, subscriptions and own credentials, and cancels its open jobs. Its entries, sidecars and stored data stay. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.remove.v1", input)
 
     def extension_revoke(self, input: types.ActionExtensionRevokeV1Input) -> types.ActionExtensionRevokeV1Output:
@@ -725,7 +749,7 @@ class Actions:
         return self._call("action:extension.revoke.v1", input)
 
     def extension_rollback(self, input: types.ActionExtensionRollbackV1Input) -> types.ActionExtensionRollbackV1Output:
-        """Runs an earlier version. The grants stay as they are. Requires the grant sys/put at /.althing."""
+        """Runs an earlier version. Its grants stay as they are; an app gets that version's visitors. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.rollback.v1", input)
 
     def extension_stage(self, input: types.ActionExtensionStageV1Input) -> types.ActionExtensionStageV1Output:
@@ -751,6 +775,14 @@ class Actions:
     def grant_revoke(self, input: types.ActionGrantRevokeV1Input) -> types.ActionGrantRevokeV1Output:
         """Removes a grant. Requires the grant sys/revoke."""
         return self._call("action:grant.revoke.v1", input)
+
+    def hook_create(self, input: types.ActionHookCreateV1Input) -> types.ActionHookCreateV1Output:
+        """Makes a secret address at which an app takes webhooks. It is shown only once. Requires the grant sys/put at /.althing/hooks/."""
+        return self._call("action:hook.create.v1", input)
+
+    def hook_revoke(self, input: types.ActionHookRevokeV1Input) -> types.ActionHookRevokeV1Output:
+        """Revokes a webhook at every member. Requires the grant sys/put at /.althing/hooks/."""
+        return self._call("action:hook.revoke.v1", input)
 
     def http_request(self, input: types.ActionHttpRequestV1Input) -> types.ActionHttpRequestV1Output:
         """Sends a request with any method to a web server. The response can be stored as a file. Requires the grant node/http_get, http_post, http_put, http_patch, http_delete at the path that the input gives (url)."""

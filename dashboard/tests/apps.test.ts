@@ -65,7 +65,9 @@ describe("apps on three machines", { skip }, () => {
     };
     assert.equal(await statusOf(page, `${PAGE}/v1/call`, call), 200);
     assert.equal(await statusOf(app, `${PAGE}/v1/call`, call), "blocked");
-    assert.equal(await statusOf(app, `${SHOPPING}/v1/call`, call), 404);
+    assert.equal(await statusOf(app, `${SHOPPING}/v1/call`, call), 401);
+    const signedIn = { ...call, credentials: "same-origin" };
+    assert.equal(await statusOf(app, `${SHOPPING}/v1/call`, signedIn), 404);
   });
 
   test("an app's script cannot read or change another app", async (t) => {

@@ -12,7 +12,12 @@ export type Freshness = "local" | "linearizable";
 
 /** The causes that the page acts on. The node has more. */
 type Cause =
-  "handing-over" | "owners-only" | "private-folder" | "semantics-too-old" | "would-lose-files";
+  | "handing-over"
+  | "owners-only"
+  | "private-folder"
+  | "semantics-too-old"
+  | "unknown-operation"
+  | "would-lose-files";
 
 /** The grant that the token would need. */
 export interface MissingGrant {

@@ -65,6 +65,7 @@ import { plain } from "./words.ts";
 const Automations = lazy(() => import("./pages/automations.tsx").then((it) => it.Automations));
 
 const SearchPage = lazy(() => import("./pages/search.tsx").then((it) => it.SearchPage));
+const ConnectPage = lazy(() => import("./pages/connect.tsx").then((it) => it.ConnectPage));
 const PeoplePage = lazy(() => import("./pages/people.tsx").then((it) => it.PeoplePage));
 
 export function App() {
@@ -216,6 +217,8 @@ function Page({ here }: { here: Route }) {
       return <AccountsPage />;
     case "people":
       return <PeoplePage />;
+    case "connect":
+      return <ConnectPage />;
     case "care":
       return <CarePage />;
     case "jobs":

@@ -18,7 +18,7 @@ export type Route =
   | { page: "capsule" | "receipt" | "trash" | "timeline"; path: string }
   | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
   | { page: "search"; text: string }
-  | { page: "people" | "apps" }
+  | { page: "people" | "apps" | "connect" }
   | { page: "open-app"; visit: AppVisit }
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
@@ -48,6 +48,7 @@ export const to = {
   accounts: "#/accounts",
   care: "#/care",
   people: "#/people",
+  connect: "#/connect",
   apps: "#/apps",
   openApp: (name: string) => `#/apps/${encodeURIComponent(name)}/open`,
   jobs: "#/jobs",
@@ -133,7 +134,7 @@ export function parse(hash: string): Route {
   if (page === "search" && name !== "") return { page, text: name };
   if (page === "trash") return { page, path: `/${name}` };
   if (page === "timeline") return { page, path: `/${name}`.replace(/\/?$/, "/") };
-  if (page === "people" && name === "") return { page };
+  if ((page === "people" || page === "connect") && name === "") return { page };
   if (page === "apps") return inApps(rest.join("/"));
   if (page === "jobs") return inJobs(name);
   // Bookmarks may still have the released address `#/capsules`.

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { connecting } from "./browser/family/connecting.ts";
 import { dates } from "./browser/family/dates.ts";
 import { forms } from "./browser/family/forms.ts";
 import { sharing } from "./browser/family/sharing.ts";
@@ -15,7 +16,7 @@ const family = new Family();
 before(() => family.begin());
 after(() => family.end());
 
-for (const suite of [sharing, viewing, dates, tidying, forms]) suite(family);
+for (const suite of [sharing, viewing, dates, tidying, forms, connecting]) suite(family);
 
 test("no page asked anybody but its node, or broke its policy", () => {
   // An upload asks whether its path is free, and 404 says yes.

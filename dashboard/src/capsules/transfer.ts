@@ -1,12 +1,12 @@
 // One file on its way into a capsule. A transfer never replaces a value.
 
-import { Away, call, fetchOk, isKind } from "../api.ts";
+import { Away, call, fetchOk, hasCause, isKind } from "../api.ts";
 import { readPiece } from "../bytes.ts";
 import type { Input, Operation, Output } from "../operations.ts";
 import { localTime } from "../words.ts";
+import { hashOf } from "./hash.ts";
 import { isMedia } from "./kinds.ts";
 import { addressOf, marked } from "./path.ts";
-import type { Twins } from "./twins.ts";
 
 const PIECE_BYTES = 1 << 20;
 /** A connection may die silently. The node keeps the part of the piece that has arrived. */
@@ -14,32 +14,34 @@ const PIECE_MS_MAX = 60_000;
 /** The metadata that names the upload. If the last answer is lost, a transfer knows its capsule by it. */
 export const UPLOAD = "page-upload";
 
+type Delivered = Output<"action:camera.put.v1">;
+
 export class Transfer {
   readonly name = crypto.getRandomValues(new Uint32Array(3)).join("-");
   /** If `wanted` is taken, this is a free path beside it. */
   path: string;
-  /** Whether the folder had these bytes already, at `path`. */
-  wasThere = false;
-  private isCompared = false;
+  /** Why the file was not stored. If it is `present`, it is at `path`. */
+  leftOut: Delivered["left_out"] = null;
+  /** Whether to store the file even if its camera folder has received it before. */
+  again = false;
   /** Bytes that the node has. */
   sent = 0;
   /** Whether the node was asked to write the capsule. From then on, stopping may come too late. */
   mayBeWritten = false;
-  /** A write that seemed lost can still arrive, from a member that the page has left. */
-  private hasAskedToWrite = false;
 
   constructor(
     readonly file: File,
     readonly wanted: string,
-    private readonly twins: Twins,
   ) {
     this.path = wanted;
   }
 
   /** Sends the missing bytes and creates the capsule. After an error, the next call resumes. */
   async run(signal: AbortSignal, onProgress: () => void): Promise<void> {
-    if (!this.isCompared) await this.compare(signal);
-    if (this.wasThere || (await this.findPath()) === "written") return;
+    this.leftOut = null;
+    const found = await this.findPath(signal);
+    if (found === "present") this.leftOut = "present";
+    if (found !== "free") return;
     this.mayBeWritten = false;
     const { size, type } = this.file;
     const id = { path: this.path, upload: this.name };
@@ -53,9 +55,8 @@ export class Transfer {
     const times = isMedia({ path: this.path, content_type: type }) && { mtime };
     signal.throwIfAborted();
     this.mayBeWritten = true;
-    this.hasAskedToWrite = true;
     onProgress();
-    await call("action:capsule.put.v1", {
+    const delivered = await this.write({
       path: this.path,
       upload: this.name,
       size,
@@ -63,29 +64,29 @@ export class Transfer {
       metadata: { ...times, [UPLOAD]: this.name },
       if_revision: 0,
     });
+    this.leftOut = delivered.left_out;
+    this.path = delivered.path ?? this.path;
   }
 
-  private async compare(signal: AbortSignal): Promise<void> {
-    const twin = await this.twins.of(this.file, signal);
-    // The list may be an hour old, and a person who reads "already there" may delete their own copy.
-    const stat = twin && (await lookUp("query:capsule.stat.v1", { path: twin.path }));
-    if (twin && stat?.capsule.hash === twin.hash) {
-      this.path = twin.path;
-      this.wasThere = true;
+  private async write(input: Input<"action:capsule.put.v1">): Promise<Delivered> {
+    try {
+      return await call("action:camera.put.v1", { ...input, again: this.again });
+    } catch (error) {
+      // The page may have moved to a member that runs an older release.
+      if (!hasCause(error, "unknown-operation")) throw error;
+      return call("action:capsule.put.v1", input);
     }
-    this.isCompared = true;
-  }
-
-  private async isWritten(): Promise<boolean> {
-    const stat = await lookUp("query:capsule.stat.v1", { path: this.path });
-    return stat?.capsule.metadata[UPLOAD] === this.name;
   }
 
   /** Phones give every photo the same name. With a counter, the 900th photo would take 900 questions. */
-  private async findPath(): Promise<"free" | "written"> {
+  private async findPath(signal: AbortSignal): Promise<"free" | "written" | "present"> {
     const time = stamp(new Date());
     for (let turn = 1; await lookUp("query:kv.get.v1", { key: this.path }); turn += 1) {
-      if (this.hasAskedToWrite && (await this.isWritten())) return "written";
+      const there = (await lookUp("query:capsule.stat.v1", { path: this.path }))?.capsule;
+      // A write that seemed lost can still arrive, from a member that the page has left.
+      if (there?.metadata[UPLOAD] === this.name) return "written";
+      if (there?.size === this.file.size && there.hash === (await hashOf(this.file, signal)))
+        return "present";
       this.path = marked(this.wanted, turn === 1 ? time : `${time}-${turn}`);
     }
     return "free";

@@ -6,7 +6,6 @@ import { Cell } from "../cell.ts";
 import { asError, sleep } from "../live.ts";
 import { server } from "../moving/server.ts";
 import { Transfer } from "./transfer.ts";
-import { Twins } from "./twins.ts";
 
 export const UPLOADS_MAX = 1_000;
 /** A conflict passes if the node has restarted, or another writer took the path. Other conflicts stay. */
@@ -16,7 +15,7 @@ const PAUSE_MAX_MS = 5_000;
 
 export interface Upload {
   transfer: Transfer;
-  state: "waiting" | "sending" | "interrupted" | "done" | "failed";
+  state: "waiting" | "sending" | "interrupted" | "done" | "left-out" | "failed";
   error: Error | null;
   stop: AbortController;
 }
@@ -25,16 +24,18 @@ export const uploads = new Cell<readonly Upload[]>([]);
 let isWorking = false;
 
 export function isOver({ state }: Upload): boolean {
-  return state === "done" || state === "failed";
+  return state === "done" || state === "left-out" || state === "failed";
 }
 
 /** Adds all files, or none if they are too many. Says whether it added them. */
 export function addUploads(folder: string, files: File[]): boolean {
-  const open = uploads.value.filter(({ state }) => state !== "done");
+  // While uploads are running, the person may not have seen yet that a file was left out.
+  const open = uploads.value.filter(({ state }) =>
+    state === "left-out" ? isWorking : state !== "done",
+  );
   if (open.length + files.length > UPLOADS_MAX) return false;
-  const twins = new Twins(folder);
   const added = files.map((file): Upload => {
-    const transfer = new Transfer(file, folder + file.name, twins);
+    const transfer = new Transfer(file, folder + file.name);
     return { transfer, state: "waiting", error: null, stop: new AbortController() };
   });
   uploads.value = [...open, ...added];
@@ -45,6 +46,14 @@ export function addUploads(folder: string, files: File[]): boolean {
 export function retry(upload: Upload): void {
   set(upload, "waiting");
   void work();
+}
+
+/** Stores a file that its camera folder has left out. */
+export function addAgain(upload: Upload): void {
+  upload.transfer.again = true;
+  upload.transfer.sent = 0;
+  upload.transfer.mayBeWritten = false;
+  retry(upload);
 }
 
 /** Stops the chosen uploads, or all, and takes them off the list. */
@@ -81,7 +90,7 @@ async function send(upload: Upload): Promise<void> {
     const { left } = server.value;
     try {
       await upload.transfer.run(signal, () => set(upload, "sending"));
-      return set(upload, "done");
+      return set(upload, upload.transfer.leftOut === "removed" ? "left-out" : "done");
     } catch (error) {
       // The next member has none of the file's bytes, so any step may have failed.
       if (left.aborted) continue;

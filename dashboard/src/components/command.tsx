@@ -1,7 +1,7 @@
 import { useRef, useState } from "preact/hooks";
 
-/** A command for a terminal, and a button that copies it. */
-export function Command(props: { children: string }) {
+/** A command for a terminal, and a button that copies it. `subject` tells several such buttons apart. */
+export function Command(props: { children: string; subject?: string }) {
   const text = useRef<HTMLElement>(null);
   const [label, setLabel] = useState("Copy");
   const copy = async () => {
@@ -19,6 +19,7 @@ export function Command(props: { children: string }) {
       <code ref={text}>{props.children}</code>
       <button type="button" onClick={copy} onBlur={() => setLabel("Copy")}>
         <span role="status">{label}</span>
+        {props.subject && <span class="unseen"> {props.subject}</span>}
       </button>
     </span>
   );

@@ -15,6 +15,7 @@ export const OF_FILES: Route["page"][] = [
   "search",
   "datasets",
   "dataset",
+  "connect",
 ];
 export const OF_APPS: Route["page"][] = ["apps", "open-app"];
 export const OF_JOBS: Route["page"][] = ["jobs", "job", "job-group"];

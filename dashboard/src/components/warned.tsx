@@ -4,14 +4,28 @@ import { identity } from "../moving/identity.ts";
 import { reachesOthers } from "../moving/move.ts";
 import { server } from "../moving/server.ts";
 
+/** Where each system installs the downloaded certificate. */
+export const TRUST = {
+  Android: "Settings, Security, More, Install a certificate, CA certificate.",
+  iPhone:
+    "Settings, Profile Downloaded, Install. Then switch it on under General, About, Certificate Trust Settings.",
+  macOS:
+    "Open the profile and install it in System Settings. Then set the certificate to Always Trust in Keychain Access.",
+};
+
+export function useCertificateAddress(): string {
+  const { origin } = useCell(server);
+  const told = useCell(identity);
+  return origin + (told === null || told.authority_id ? "/v1/authority" : "/v1/certificate");
+}
+
 /** How to trust the house's certificate. That ends the browser's warning, and lets the page move. */
 export function Warned() {
   const told = useCell(identity);
-  const { origin } = useCell(server);
+  const certificate = useCertificateAddress();
   const isAlone = useCell(reachesOthers) === false;
   if (told?.is_self_made !== true) return null;
   const isStuck = isAlone && told.authority_id !== undefined && isKnownToMembers();
-  const certificate = origin + (told.authority_id ? "/v1/authority" : "/v1/certificate");
   return (
     <details class="warned">
       <summary>
@@ -31,17 +45,11 @@ export function Warned() {
       </p>
       <dl>
         <dt>Android</dt>
-        <dd>Settings, Security, More, Install a certificate, CA certificate.</dd>
+        <dd>{TRUST.Android}</dd>
         <dt>iPhone and iPad</dt>
-        <dd>
-          Settings, Profile Downloaded, Install. Then switch it on under General, About, Certificate
-          Trust Settings.
-        </dd>
+        <dd>{TRUST.iPhone}</dd>
         <dt>Mac</dt>
-        <dd>
-          Open the profile and install it in System Settings. Then set the certificate to Always
-          Trust in Keychain Access.
-        </dd>
+        <dd>{TRUST.macOS}</dd>
         <dt>Firefox</dt>
         <dd>Settings, Certificates, View Certificates, Authorities, Import.</dd>
         <dt>Chrome and Edge</dt>

@@ -11,6 +11,7 @@ import { Frame } from "../components/capsules/frame.tsx";
 import { Toolbar } from "../components/capsules/toolbar.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
 import { Command } from "../components/command.tsx";
+import { ConnectLine } from "../components/connect/line.tsx";
 import { lazy } from "../components/lazy.tsx";
 import { Problem } from "../components/problem.tsx";
 import { to } from "../route.ts";
@@ -46,6 +47,7 @@ export function FolderPage(props: Props) {
             <FolderItem key={path} path={path} name={path.slice(folder.length, -1)} />
           ))}
         </ul>
+        <ConnectLine />
       </Frame>
     );
   }
@@ -56,6 +58,7 @@ export function FolderPage(props: Props) {
       beside={access.may("put", folder) && <a href={to.trash(folder)}>Trash</a>}
     >
       <Contents {...props} />
+      {folder === access.home && !isTimeline && <ConnectLine />}
     </Frame>
   );
 }

@@ -6,6 +6,7 @@ import { useCell } from "../cell.ts";
 import { HomeTiles } from "../components/apps/tiles.tsx";
 import { ChosenSensors } from "../components/chosen-sensors.tsx";
 import { Command } from "../components/command.tsx";
+import { ConnectLine } from "../components/connect/line.tsx";
 import { Everyday } from "../components/everyday.tsx";
 import { MemberNumbers, Numbers } from "../components/numbers.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -56,6 +57,7 @@ export function HousePage() {
           {isMember && <PeopleLine />}
         </div>
       </div>
+      {isMember && <ConnectLine />}
       {now.room && <p class="more">{plain(now.room.text)}</p>}
       {isMember && <Samples />}
       {access.may("log_read") && <RecentChanges />}

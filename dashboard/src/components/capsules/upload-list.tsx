@@ -1,5 +1,13 @@
+import { useState } from "preact/hooks";
 import { nameIn } from "../../capsules/path.ts";
-import { forgetUploads, isOver, retry, type Upload, uploads } from "../../capsules/uploads.ts";
+import {
+  addAgain,
+  forgetUploads,
+  isOver,
+  retry,
+  type Upload,
+  uploads,
+} from "../../capsules/uploads.ts";
 import { useCell } from "../../cell.ts";
 import { to } from "../../route.ts";
 import { count, number, plain, size } from "../../words.ts";
@@ -8,26 +16,39 @@ import { Problem } from "../problem.tsx";
 /** A thousand lines would be drawn again with each piece of a file. */
 const SHOWN_MAX = 20;
 /** If not all uploads are shown, these come first. */
-const URGENCY: Upload["state"][] = ["interrupted", "sending", "failed", "waiting", "done"];
+const URGENCY: Upload["state"][] = [
+  "interrupted",
+  "sending",
+  "failed",
+  "left-out",
+  "waiting",
+  "done",
+];
 
 type LinkTo = (path: string) => string;
 
 export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
   const all = useCell(uploads);
+  const [isWhole, setWhole] = useState(false);
   if (all.length === 0) return null;
-  const skipped = all.filter(({ transfer }) => transfer.wasThere).length;
+  const skipped = all.filter(({ state, transfer }) => state === "done" && transfer.leftOut).length;
   const done = all.filter(({ state }) => state === "done").length - skipped;
   const failed = all.filter(({ state }) => state === "failed");
+  const leftOut = all.filter(({ state }) => state === "left-out");
   const shown =
     all.length <= SHOWN_MAX
       ? all
-      : URGENCY.flatMap((first) => all.filter(({ state }) => state === first)).slice(0, SHOWN_MAX);
+      : URGENCY.flatMap((first) => all.filter(({ state }) => state === first)).slice(
+          0,
+          isWhole ? all.length : SHOWN_MAX,
+        );
   return (
     <section class="card uploads" aria-label="Uploads">
       <div class="apart">
         <p role="status">
           {number(done)} of {count(all.length, "file")} added
           {skipped > 0 && `, ${number(skipped)} already there`}
+          {leftOut.length > 0 && `, ${number(leftOut.length)} left out`}
           {failed.length > 0 && `, ${number(failed.length)} failed`}.
         </p>
         <button type="button" class="quiet" onClick={() => forgetUploads()}>
@@ -42,6 +63,7 @@ export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
           </button>
         </div>
       )}
+      {leftOut.length > 0 && <LeftOutNote leftOut={leftOut} />}
       <ul>
         {shown.map((upload) => (
           <Item key={upload.transfer.name} upload={upload} linkTo={linkTo} />
@@ -50,7 +72,32 @@ export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
           <li class="soft">And {count(all.length - shown.length, "more file")}.</li>
         )}
       </ul>
+      {leftOut.length > 0 && all.length > SHOWN_MAX && (
+        <div class="buttons">
+          <button type="button" onClick={() => setWhole(!isWhole)}>
+            {isWhole ? "Show fewer" : "Show all"}
+          </button>
+        </div>
+      )}
     </section>
+  );
+}
+
+function LeftOutNote({ leftOut }: { leftOut: Upload[] }) {
+  return (
+    <>
+      <p>
+        A camera folder leaves out files that were moved, hidden or deleted, so the house may have
+        no copy of them. If you add one again, everyone who can open the folder sees it.
+      </p>
+      {leftOut.length > 1 && (
+        <div class="buttons">
+          <button type="button" onClick={() => leftOut.forEach(addAgain)}>
+            Add all {number(leftOut.length)} again
+          </button>
+        </div>
+      )}
+    </>
   );
 }
 
@@ -69,7 +116,7 @@ function Whole({ all }: { all: readonly Upload[] }) {
 
 function Item({ upload, linkTo }: { upload: Upload; linkTo: LinkTo }) {
   const { file, path, sent, mayBeWritten } = upload.transfer;
-  const name = plain(nameIn(path));
+  const name = plain(upload.state === "left-out" ? file.name : nameIn(path));
   const stop = () => forgetUploads((other) => other === upload);
   return (
     <li>
@@ -81,6 +128,11 @@ function Item({ upload, linkTo }: { upload: Upload; linkTo: LinkTo }) {
         {upload.state === "failed" && (
           <button type="button" aria-label={`Try again: ${name}`} onClick={() => retry(upload)}>
             Try again
+          </button>
+        )}
+        {upload.state === "left-out" && (
+          <button type="button" aria-label={`Add again: ${name}`} onClick={() => addAgain(upload)}>
+            Add again
           </button>
         )}
         {!isOver(upload) && !mayBeWritten && (
@@ -95,7 +147,7 @@ function Item({ upload, linkTo }: { upload: Upload; linkTo: LinkTo }) {
   );
 }
 
-function wordsFor({ state, transfer: { file, path, wanted, sent, wasThere } }: Upload): string {
+function wordsFor({ state, transfer: { file, path, wanted, sent, leftOut } }: Upload): string {
   const progress = `${size(sent)} of ${size(file.size)}`;
   switch (state) {
     case "waiting":
@@ -106,8 +158,10 @@ function wordsFor({ state, transfer: { file, path, wanted, sent, wasThere } }: U
       return `Interrupted at ${progress}. It will resume automatically.`;
     case "failed":
       return "Not added.";
+    case "left-out":
+      return "Left out: this folder had it before.";
     case "done":
-      if (wasThere)
+      if (leftOut)
         return path === wanted
           ? "Already there."
           : `Already there: ${plain(file.name)} is the same.`;

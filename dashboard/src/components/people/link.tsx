@@ -53,20 +53,20 @@ export function WhereItWorks() {
 }
 
 /** Says that no phone reaches the node, and offers to change that. */
-export function Unreachable() {
+export function Unreachable({ secret = "link" }: { secret?: "link" | "password" }) {
   const { sending, send } = useSender();
   if (usePhoneOrigin() !== null) return null;
   const listen = { key: "http.listen", value: `0.0.0.0:${location.port || 80}` };
   return (
     <div class="notice">
       <b>Phones cannot reach this node.</b>
-      <span>It listens only on its own machine, so links will not work anywhere else.</span>
+      <span>It listens only on its own machine, so {secret}s will not work anywhere else.</span>
       <div aria-live="polite">
         <Failure sending={sending} />
         {sending.state === "done" && (
           <p>
             Saved for this machine. Restart the node, leaving out any --listen flag, and then create
-            the link. Machines that have already joined need the same change.
+            the {secret}. Machines that have already joined need the same change.
           </p>
         )}
       </div>

@@ -38,6 +38,8 @@ export function uploads(shelf: Shelf): void {
     await page.getByText("at most 1,000 files can be queued").waitFor();
     await page.evaluate(drop, 2);
     await page.getByText("2 of 2 files added.").waitFor();
+    await page.evaluate(drop, 2);
+    await page.getByText("0 of 2 files added, 2 already there.").waitFor();
     assert.deepEqual(await textsIn(shelf, "/dropped/"), ["0", "1"]);
   });
 
@@ -63,7 +65,7 @@ export function uploads(shelf: Shelf): void {
     let hasArrived = false;
     await page.route("**/v1/call", async (route) => {
       const call = route.request().postDataJSON();
-      if (call.operation === "action:capsule.put.v1" && held === null) {
+      if (call.operation === "action:camera.put.v1" && held === null) {
         held = call;
         return route.abort();
       }
@@ -126,9 +128,7 @@ async function textsIn(shelf: Shelf, folder: string): Promise<string[]> {
 /** Lets `handle` deal with the calls that end an upload. */
 async function onFinish(page: Page, handle: (route: Route) => Promise<void>): Promise<void> {
   await page.route("**/v1/call", (route) =>
-    route.request().postData()?.includes("action:capsule.put.v1")
-      ? handle(route)
-      : route.continue(),
+    route.request().postData()?.includes("action:camera.put.v1") ? handle(route) : route.continue(),
   );
 }
 

@@ -1,0 +1,91 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { freeId, idOf } from "../../ids.ts";
+import { useSender } from "../../send.ts";
+import { Failure } from "../failure.tsx";
+import { Unreachable } from "../people/link.tsx";
+import { NewPassword } from "./password.tsx";
+import type { DeviceKind } from "./systems.ts";
+
+const CREATE = "action:password.create.v1";
+
+interface Props {
+  kind: DeviceKind;
+  /** The names of this person's devices. */
+  taken: string[];
+  close: () => void;
+}
+
+export function ConnectForm({ kind, taken, close }: Props) {
+  const [typed, setTyped] = useState(() => freeId(kind, taken));
+  const [folder, setFolder] = useState("");
+  const [isPrivate, setPrivate] = useState(true);
+  const { sending, send } = useSender<typeof CREATE>();
+  const name = useRef<HTMLInputElement>(null);
+  // The button that had the focus is gone.
+  useEffect(() => name.current?.focus(), []);
+  if (sending.state === "done") return <NewPassword created={sending.answer} close={close} />;
+  // A name from the command line may have characters that `idOf` would replace.
+  const device = taken.includes(typed) ? typed : idOf(typed) || freeId(kind, taken);
+  const isWaiting = sending.state === "waiting";
+  const isTaken = !isWaiting && taken.includes(device);
+  const create = (event: SubmitEvent) => {
+    event.preventDefault();
+    void send(CREATE, {
+      device,
+      camera: kind === "phone",
+      shared: !isPrivate,
+      folder: folder.trim() || null,
+    });
+  };
+  return (
+    <form class="card" onSubmit={create}>
+      <Unreachable secret="password" />
+      <label class="field">
+        <span>Name of the {kind}</span>
+        <input
+          ref={name}
+          required
+          dir="auto"
+          value={typed}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+        {device !== typed && <small>It will be listed as {device}.</small>}
+      </label>
+      {kind === "phone" && (
+        <>
+          <label class="check">
+            <input
+              type="checkbox"
+              checked={isPrivate}
+              onChange={(event) => setPrivate(event.currentTarget.checked)}
+            />
+            Make its folder private
+          </label>
+          <label class="field">
+            <span>Camera folder (optional)</span>
+            <input
+              autocapitalize="none"
+              value={folder}
+              onInput={(event) => setFolder(event.currentTarget.value)}
+            />
+            <small>If you leave this empty, the phone gets a folder of its own.</small>
+          </label>
+        </>
+      )}
+      <div aria-live="polite">
+        {isTaken && (
+          <p class="problem">You have a device of this name. Its password will stop working.</p>
+        )}
+        <Failure sending={sending} />
+      </div>
+      <div class="buttons">
+        <button type="submit" disabled={isWaiting}>
+          {isTaken ? "Replace the password" : "Create the password"}
+        </button>
+        <button type="button" disabled={isWaiting} onClick={close}>
+          Cancel
+        </button>
+      </div>
+    </form>
+  );
+}

@@ -1,0 +1,64 @@
+import { usePolled } from "../../answer.ts";
+import { call } from "../../api.ts";
+import type { Output } from "../../operations.ts";
+import { to } from "../../route.ts";
+import { plain } from "../../words.ts";
+import { Revocable } from "../people/revocable.tsx";
+import { Problem } from "../problem.tsx";
+import { Ago, Time } from "../time.tsx";
+
+const CAMERAS = "query:camera.list.v1";
+
+type Device = Output<"query:password.list.v1">["passwords"][number];
+type CameraFolder = Output<typeof CAMERAS>["folders"][number];
+
+export function ConnectedDevices({ devices }: { devices: Device[] }) {
+  // The node may deny this query to a person who sees no camera folder.
+  const hasFolders = devices.some(({ folder }) => folder);
+  const { value, error } = usePolled(`${CAMERAS} ${hasFolders}`, async () =>
+    hasFolders ? call(CAMERAS) : null,
+  );
+  return (
+    <>
+      <Problem error={error} />
+      <ul class="list padded">
+        {devices.map((device) => (
+          <DeviceItem
+            key={`${device.person} ${device.device} ${device.created_us}`}
+            listed={device}
+            camera={value?.folders.find(({ folder }) => folder === `${device.folder}/`)}
+          />
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function DeviceItem({ listed, camera }: { listed: Device; camera: CameraFolder | undefined }) {
+  const { device, folder } = listed;
+  const person = listed.is_own ? null : listed.person;
+  const client = camera?.clients.find((it) => it.device === `${listed.person}/${device}`);
+  return (
+    <Revocable
+      isAllowed
+      revoke={(send) => send("action:password.revoke.v1", { device, person })}
+      warning={listed.camera && <p>Its backup stops. The photos that it has sent stay.</p>}
+    >
+      <b>{plain(person === null ? device : `${device} (${person})`)}</b>
+      <small>
+        {listed.camera ? "Phone" : "Computer"} · set up <Time ms={listed.created_us / 1_000} />
+      </small>
+      {folder && (
+        <small>
+          Sends to <a href={to.capsule(`${folder}/`)}>{plain(folder)}</a>
+        </small>
+      )}
+      {client && (
+        <small>
+          Last contact: <Ago ms={client.seen_us / 1_000} />, to within an hour
+        </small>
+      )}
+      {camera && !client && <small>Has not connected yet</small>}
+    </Revocable>
+  );
+}

@@ -2,14 +2,14 @@
 
 use crate::{
     commands::{
-        access, actor, address, ai, alarm, app, audit, automation, board, build, capsule, command,
-        completions, config, credentials, deploy, describe, dev, device, doctor, entry, events,
-        explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases,
-        leave, lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new, observe,
-        ocr, ops, outbox, own, packages, page, placement, plugins, policy, private, program,
-        programs, readings, receipts, recover, repair, role, salvage, search, semantics, service,
-        share, sidecar, sign, snapshot, spokes, status, test, token, transform, trust, up, worker,
-        zfs,
+        access, actor, address, ai, alarm, app, audit, automation, board, build, camera, capsule,
+        command, completions, config, credentials, deploy, describe, dev, device, doctor, entry,
+        events, explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv,
+        leases, leave, lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new,
+        observe, ocr, ops, outbox, own, packages, page, password, placement, plugins, policy,
+        private, program, programs, readings, receipts, recover, repair, role, salvage, search,
+        semantics, service, share, sidecar, sign, snapshot, spokes, status, test, token, transform,
+        trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -71,6 +71,8 @@ enum Command {
     Placement(placement::Command),
     #[command(subcommand)]
     Trust(trust::Command),
+    #[command(subcommand)]
+    Camera(camera::Command),
     #[command(subcommand)]
     Entry(entry::Command),
     #[command(subcommand)]
@@ -153,6 +155,8 @@ enum Command {
     /// List the grants
     Grants,
     Access(access::Args),
+    #[command(subcommand)]
+    Password(password::Command),
     #[command(subcommand)]
     Private(private::Command),
     #[command(subcommand)]
@@ -237,6 +241,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::File(command) => capsule::run(&context, command).await,
         Command::Policy(command) => policy::run(&context, command).await,
         Command::Placement(command) => placement::run(&context, command).await,
+        Command::Camera(command) => camera::run(&context, command).await,
         Command::Trust(command) => trust::run(&context, command).await,
         Command::Entry(command) => entry::run(&context, command).await,
         Command::Media(command) => media::run(&context, command).await,
@@ -294,6 +299,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Grant(args) => grant::grant(&context, args).await,
         Command::Revoke(args) => grant::revoke(&context, args).await,
         Command::Access(args) => access::run(&context, args).await,
+        Command::Password(command) => password::run(&context, command).await,
         Command::Share(command) => share::run(&context, command).await,
         Command::Private(command) => private::run(&context, command).await,
         Command::Grants => grant::grants(&context).await,

@@ -6,10 +6,13 @@ const GROUPS: [(&str, &str); 12] = [
     ("This node", "up init status doctor page config service"),
     (
         "Keys and files",
-        "kv file media ingest zfs entry sidecar policy transform trust placement lock leases",
+        "kv file media camera ingest zfs entry sidecar policy transform trust placement lock leases",
     ),
     ("Sensors", "readings alarm automation device plugins board command spokes"),
-    ("Access", "token address private share access grant revoke grants role own key realm-keys"),
+    (
+        "Access",
+        "token password address private share access grant revoke grants role own key realm-keys",
+    ),
     ("Backups", "backup restore snapshot repair recover salvage"),
     (
         "Cluster",

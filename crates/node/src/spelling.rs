@@ -43,8 +43,8 @@ pub(crate) fn scope(operation: &str, input: &mut Value) -> Option<Among> {
         "media" if !input["deleted"].is_null() => Among::History,
         "folder" if !removes_snapshots => Among::Present,
         "grant" if input["program"] == SYS => Among::Present,
-        "access" | "ai" | "capsule" | "download" | "http" | "mail" | "media" | "placement"
-        | "policy" | "share" | "token" | "vdfs" => Among::Present,
+        "access" | "ai" | "camera" | "capsule" | "download" | "http" | "mail" | "media"
+        | "placement" | "policy" | "share" | "token" | "vdfs" => Among::Present,
         _ => return None,
     };
     (!non_ascii(input, &PATH_FIELDS).is_empty()).then_some(among)

@@ -1,8 +1,11 @@
 //! `althing ingest`.
 
-use super::{capsule::send_file, up::Signals};
+use super::{camera, capsule::send_file, up::Signals};
 use crate::{prelude::*, values::file_error};
-use althing_capsules::api::{CAPSULE_PUT, CAPSULE_REMOVE, PutInput, RemoveInput};
+use althing_capsules::{
+    api::{CAPSULE_PUT, CAPSULE_REMOVE, CameraPutInput, PutInput, RemoveInput},
+    camera::LeftOut,
+};
 use althing_client::Upload;
 use althing_ingest::{
     CapsuleWriter, Contents, Event, Ingest, Listener, Options, Prefix, Summary, TAGGER, Touched,
@@ -28,7 +31,9 @@ tagger is deployed, it gets the files too. Then you can query files by tag.
 With --contents, each file becomes a capsule at the prefix plus its path below the directory. A
 changed file replaces the capsule that this command has put from this directory. If a capsule with
 other bytes came from elsewhere, the file is skipped, unless you add --replace. If the command skips
-a file, the exit code is 1.";
+a file, the exit code is 1.
+
+In a camera folder, only new files are added, and none is replaced or deleted.";
 const EXAMPLES: &str = "\
 Examples:
   althing ingest /usr/share/doc
@@ -124,6 +129,10 @@ impl CapsuleWriter for Remote {
 
     async fn put(&self, input: PutInput) -> Result<()> {
         self.transact(CAPSULE_PUT, &input).await.map(drop)
+    }
+
+    async fn deliver(&self, input: CameraPutInput) -> Result<Option<LeftOut>> {
+        Ok(camera::deliver(self, input).await?.left_out)
     }
 
     async fn remove(&self, input: RemoveInput) -> Result<()> {
@@ -235,6 +244,12 @@ fn text(summary: &Summary) -> String {
         counts += &format!(
             "\nleft out {} that somebody has moved to a private folder",
             counted(summary.hidden, "file")
+        );
+    }
+    if summary.left_out > 0 {
+        counts += &format!(
+            "\nleft out {} that somebody has moved or deleted from the camera folder",
+            counted(summary.left_out, "file")
         );
     }
     if summary.dry_run { counts + "\n(nothing was sent)" } else { counts }

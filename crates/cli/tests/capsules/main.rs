@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod backups;
+mod camera;
 mod contents;
 mod disk;
 mod extensions;
@@ -16,6 +17,7 @@ mod resume;
 mod sidecars;
 mod slips;
 mod trash;
+mod webdav;
 mod zfs;
 mod zips;
 

@@ -7,8 +7,11 @@ use crate::{
     place::Place,
     refusal::{Answer, Refusal, except},
 };
-use althing_capsules::Change;
-use althing_protocol::Kind;
+use althing_capsules::{
+    Change,
+    camera::{Delivered, Delivery, Sender},
+};
+use althing_protocol::{Kind, Result};
 use hyper::{HeaderMap, header::ETAG};
 use s3s::{S3ErrorCode as Code, dto};
 
@@ -114,6 +117,23 @@ impl Write {
     pub(crate) async fn commit(&self, call: &Call, change: Change) -> Answer<u64> {
         let change = change.expect(&self.place.path, self.revision);
         let committed = call.capsules.commit(&call.context, change).await;
+        self.explain(call, committed).await
+    }
+
+    /// Commits a put or a copy, which a camera folder may leave out unless it is added `again`.
+    pub(crate) async fn deliver(
+        &self,
+        call: &Call,
+        change: Change,
+        again: bool,
+    ) -> Answer<Delivered> {
+        let sender = Sender::SyncClient { device: None, spelled: self.place.sent.clone() };
+        let delivery = Delivery { sender, again, if_revision: self.revision, client_signs: false };
+        let delivered = call.capsules.deliver(&call.context, change, delivery).await;
+        self.explain(call, delivered).await
+    }
+
+    async fn explain<T>(&self, call: &Call, committed: Result<T>) -> Answer<T> {
         if committed.as_ref().is_err_and(|error| error.kind == Kind::Conflict) {
             // Recheck the conditions, so that losing a race returns the same error as arriving later.
             self.conditions.revision(call, &self.place).await?;

@@ -2,6 +2,7 @@
 //! transforms.
 
 use crate::{
+    camera,
     conditions::{Conditions, Write},
     functions::Call,
     get::Object,
@@ -12,9 +13,9 @@ use crate::{
     refusal::{Answer, Refusal},
     spellings,
 };
-use althing_capsules::{Attributes, Change, WHOLE, moves::FileMove};
+use althing_capsules::{Attributes, Change, WHOLE, camera::is_transient, moves::FileMove};
 use althing_protocol::Kind;
-use futures::TryStreamExt;
+use futures::{FutureExt, TryStreamExt};
 use s3s::{S3ErrorCode as Code, dto};
 use std::time::SystemTime;
 
@@ -44,6 +45,11 @@ pub(crate) async fn source(
     let object = Object::open(call, &from, version_id.as_deref()).await?;
     Conditions::with_prefix("x-amz-copy-source-", &call.headers).check(&object)?;
     call.capsules.note_private_copy(&call.context, &object.found, &to.path)?;
+    if version_id.is_none() && object.found.path() != from.path {
+        // A camera folder has stored the caller's upload under another name.
+        from = Place { path: object.found.path().into(), is_raw: from.is_raw, sent: None };
+    }
+    call.capsules.note_copy_by_client(&camera::client(call), &from.path, &to.path)?;
     Ok(CopySource { from, object, turn })
 }
 
@@ -52,11 +58,20 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
     let mut plan = Plan::of(&call.headers, input.metadata)?;
     plan.check(&call, &place).await?;
     let write = Write::begin(&call, place, Conditions::of(&call.headers)).await?;
+    let replaces_metadata = input.metadata_directive.is_some_and(|it| it.as_str() == "REPLACE");
+    let metadata = replaces_metadata.then_some(&plan.attributes.metadata);
+    if let Some(output) =
+        camera::copy(&call, &input.copy_source, &write.place, metadata).boxed().await?
+    {
+        return Ok(output);
+    }
     let CopySource { from, object, turn } = source(&call, &input.copy_source, &write.place).await?;
+    // A copy is on purpose, and may be half of a move, unless it only completes an upload.
+    plan.again = !is_transient(&from.path) || !call.capsules.is_in_camera_folder(&from.path)?;
     let etag = object.measure.etag.clone();
     let notes = Notes::of(&object.capsule);
     plan.attributes.etag = Some(etag.clone());
-    if input.metadata_directive.is_none_or(|directive| directive.as_str() != "REPLACE") {
+    if !replaces_metadata {
         plan.attributes.content_type = Some(object.capsule.content_type.clone());
         plan.attributes.metadata.clone_from(&object.capsule.metadata);
     }

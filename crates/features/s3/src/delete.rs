@@ -1,6 +1,7 @@
 //! Deleting objects. As in S3, deleting a missing object succeeds.
 
 use crate::{
+    camera,
     conditions::{Conditions, Write},
     copy,
     functions::Call,
@@ -31,7 +32,15 @@ pub(crate) async fn remove(
     conditions: Conditions,
 ) -> Answer<Option<VersionId>> {
     let Call { capsules, context, .. } = call;
-    let write = Write::begin(call, place, conditions).await?;
+    let mut write = Write::begin(call, place, conditions).await?;
+    let Some(path) = capsules.delete_for_client(&camera::client(call), &write.place.path).await?
+    else {
+        return Ok(None);
+    };
+    if path != write.place.path {
+        let place = Place { path, is_raw: write.place.is_raw, sent: None };
+        write = Write::begin(call, place, Conditions::default()).await?;
+    }
     let removal = except(Kind::NotFound, capsules.remove(context, &write.place.path).await)?;
     let mut removed = None;
     if let Some(change) = removal {

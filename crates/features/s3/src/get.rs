@@ -1,7 +1,7 @@
 //! Reading an object.
 
 use crate::{
-    attributes, body,
+    attributes, body, camera,
     conditions::Conditions,
     functions::Call,
     notes::Notes,
@@ -28,7 +28,11 @@ pub(crate) struct Object {
 
 impl Object {
     pub(crate) async fn open(call: &Call, place: &Place, version: Option<&str>) -> Answer<Self> {
-        let found = versions::open(call, place, version).await?;
+        let sent = if version.is_none() { camera::open(call, place).await? } else { None };
+        let found = match sent {
+            Some(found) => found,
+            None => versions::open(call, place, version).await?,
+        };
         let version_id = versions::id_of(call, place, &found).await?;
         Ok(Self { version_id, ..Self::of(call, found).await? })
     }
@@ -107,6 +111,11 @@ pub(crate) async fn get(call: Call, input: dto::GetObjectInput) -> Answer<dto::G
 pub(crate) async fn head(call: Call, input: dto::HeadObjectInput) -> Answer<dto::HeadObjectOutput> {
     let place =
         Place::of_version(&call, &input.bucket, &input.key, input.version_id.as_deref()).await?;
+    if input.version_id.is_none()
+        && let Some(output) = camera::head(&call, &place).await?
+    {
+        return Ok(output);
+    }
     let object = Object::open(&call, &place, input.version_id.as_deref()).await?;
     let (get, _) = object.describe(&call, input.range)?;
     let output = dto::HeadObjectOutput {

@@ -16,6 +16,7 @@ pub mod api;
 mod attributes;
 mod body;
 mod buckets;
+mod camera;
 mod conditions;
 mod copy;
 mod cors;

@@ -2,7 +2,7 @@
 
 use crate::{
     attributes::timestamp,
-    buckets,
+    buckets, camera,
     functions::Call,
     limits::MEASURE_WAIT_MAX,
     page::{self, Item, Page},
@@ -11,7 +11,7 @@ use crate::{
     versions,
 };
 use althing_capsules::{
-    Capsule, Found, Measure, Selection, limits::PAGE_ITEMS_MAX, spelling::Among,
+    Capsule, Found, Measure, Selection, camera::Listed, limits::PAGE_ITEMS_MAX, spelling::Among,
 };
 use althing_protocol::Kind;
 use data_encoding::BASE64URL_NOPAD;
@@ -93,7 +93,7 @@ pub(crate) async fn v2(call: Call, input: ListObjectsV2Input) -> Answer<ListObje
     let delimiter = input.delimiter.filter(|it| !it.is_empty());
     let mut selection = selection(&input.bucket, &prefix, &marker, limit);
     selection.delimiter.clone_from(&delimiter);
-    let Page { items, next } = page::list(&call, selection).await?;
+    let ClientPage { items, next } = client_page(&call, selection).await?;
     let count = items.len();
     if count == 0 && marker.is_empty() {
         buckets::require(&call, &input.bucket).await?;
@@ -103,17 +103,24 @@ pub(crate) async fn v2(call: Call, input: ListObjectsV2Input) -> Answer<ListObje
     let until = Instant::now() + MEASURE_WAIT_MAX;
     let mut contents = Vec::new();
     let mut folders = Vec::new();
-    for Item { path, found } in &items {
-        let Some(found) = found else {
-            folders.push(CommonPrefix { prefix: key(path) });
-            continue;
+    for (path, item) in items {
+        let path = &path;
+        let capsule = match item {
+            Listed::Actual(None) | Listed::Folder => {
+                folders.push(CommonPrefix { prefix: key(path) });
+                continue;
+            }
+            Listed::Actual(Some(found)) => {
+                let capsule = found.show(&call.context);
+                let measure = measure(&call, &found, &capsule, until).await?;
+                Capsule { size: measure.size, result: Some(measure), ..capsule }
+            }
+            Listed::Sent(capsule) => *capsule,
         };
-        let capsule = found.show(&call.context);
-        let measure = measure(&call, found, &capsule, until).await?;
         contents.push(Object {
             key: key(path),
-            size: Some(measure.size as i64),
-            e_tag: Some(ETag::Strong(measure.etag)),
+            size: Some(capsule.size as i64),
+            e_tag: capsule.result.map(|measure| ETag::Strong(measure.etag)),
             last_modified: Some(timestamp(capsule.modified_us)),
             storage_class: Some(ObjectStorageClass::from_static(ObjectStorageClass::STANDARD)),
             owner: (input.fetch_owner == Some(true)).then(owner),
@@ -136,6 +143,24 @@ pub(crate) async fn v2(call: Call, input: ListObjectsV2Input) -> Answer<ListObje
         start_after: input.start_after.map(|key| encoding.apply(&key)),
         request_charged: None,
     })
+}
+
+/// A page with the caller's receipts from camera folders.
+struct ClientPage {
+    items: Vec<(String, Listed<Option<Found>>)>,
+    next: Option<String>,
+}
+
+async fn client_page(call: &Call, selection: Selection) -> Answer<ClientPage> {
+    let Page { items, next } = page::list(call, selection.clone()).await?;
+    let receipts = call.capsules.receipts_of_client(&camera::client(call), selection).await?;
+    let actual = items.into_iter().map(|Item { path, found }| (path, found));
+    let Some(receipts) = receipts else {
+        let items = actual.map(|(path, found)| (path, Listed::Actual(found))).collect();
+        return Ok(ClientPage { items, next });
+    };
+    let page = receipts.merge(actual, next);
+    Ok(ClientPage { items: page.items.into_iter().collect(), next: page.next })
 }
 
 fn key_in(token: &str) -> Answer<String> {

@@ -24,6 +24,8 @@ pub(crate) struct Plan {
     /// Whether the checksum of an upload is over the checksums of its parts.
     pub(crate) is_composite: bool,
     pub(crate) must_encrypt: bool,
+    /// Whether a camera folder stores the object even if it has received it before.
+    pub(crate) again: bool,
 }
 
 impl Plan {
@@ -41,6 +43,7 @@ impl Plan {
             algorithm: names.iter().find_map(|name| Algorithm::named(text(headers, name)?)),
             is_composite: false,
             must_encrypt: encryption.is_some(),
+            again: false,
         })
     }
 
@@ -67,7 +70,7 @@ impl Plan {
         if self.must_encrypt && !is_encrypted {
             return Err(unencrypted_error(place));
         }
-        let put = dto::PutObjectOutput {
+        let mut put = dto::PutObjectOutput {
             e_tag: Some(dto::ETag::Strong(etag)),
             checksum_type: checksum.checksum_type,
             server_side_encryption: attributes::encryption(is_encrypted),
@@ -75,7 +78,10 @@ impl Plan {
             ..dto::PutObjectOutput::default()
         };
         spellings::remember(call, place).await?;
-        write.commit(call, change).await?;
+        let delivered = write.deliver(call, change, self.again).await?;
+        if delivered.left_out.is_some() || delivered.path.is_some() {
+            put.version_id = None;
+        }
         Ok(with_checksum!(checksum => put))
     }
 }

@@ -2,6 +2,10 @@
 
 pub use crate::operations::{
     bytes::{Piece, ReadInput},
+    camera::{
+        CameraCheck, CameraCheckInput, CameraDismissInput, CameraFolderInput, CameraFolders,
+        CameraPutInput,
+    },
     capsule::{
         CapsulePage, ConfirmInput, CopyInput, ListInput, PutInput, RemoveInput, Stat, StatInput,
         Uploaded,
@@ -31,8 +35,21 @@ pub use crate::operations::{
 };
 pub use crate::{Checked, Collected, Concluded, Drained, Health, Report, Rule};
 
+use crate::camera::Delivered;
 use althing_operations::{Nothing, Op};
 
+/// Makes a folder a camera folder.
+pub const CAMERA_ADD: Op<CameraFolderInput, Nothing> = Op::new("action:camera.add.v1");
+/// Makes a camera folder an ordinary one.
+pub const CAMERA_REMOVE: Op<CameraFolderInput, Nothing> = Op::new("action:camera.remove.v1");
+/// Lists the camera folders.
+pub const CAMERA_LIST: Op<Nothing, CameraFolders> = Op::new("query:camera.list.v1");
+/// Predicts whether a camera folder would leave a file out.
+pub const CAMERA_CHECK: Op<CameraCheckInput, CameraCheck> = Op::new("query:camera.check.v1");
+/// Creates a capsule from an upload, unless a camera folder leaves it out.
+pub const CAMERA_PUT: Op<CameraPutInput, Delivered> = Op::new("action:camera.put.v1");
+/// Ends the problem of a silent phone.
+pub const CAMERA_DISMISS: Op<CameraDismissInput, Nothing> = Op::new("action:camera.dismiss.v1");
 /// Reads a byte range of a capsule.
 pub const CAPSULE_READ: Op<ReadInput, Piece> = Op::new("query:capsule.read.v1");
 /// Describes a capsule.

@@ -2,6 +2,7 @@
 
 use crate::{
     BucketOptions,
+    camera::{self, CameraState},
     change::Pending,
     derive::{Chains, Results},
     keys::Keyring,
@@ -71,11 +72,12 @@ pub struct Capsules {
     pub(crate) scans: Scans,
     pub(crate) links: Links,
     pub(crate) hiding: HidingState,
+    pub(crate) camera: CameraState,
 }
 
 althing_realm::prove_send_sync! { Capsules {
     realm, options, tasks, keyring, store, records, maintenance, chains, decisions, results,
-    trash, uploads, pending, scans, links, hiding,
+    trash, uploads, pending, scans, links, hiding, camera,
 } }
 
 impl Capsules {
@@ -111,6 +113,7 @@ impl Capsules {
             scans: Scans::default(),
             links: Links::default(),
             hiding: HidingState::default(),
+            camera: CameraState::default(),
             options,
             tasks,
             keyring,
@@ -160,10 +163,18 @@ impl Feature for Capsules {
     }
 
     fn problem_kinds(&self) -> ProblemKinds {
-        ProblemKinds { ids: &[spelling::PROBLEM], urgency: Urgency::Data, are_found_late: true }
+        ProblemKinds {
+            ids: &[spelling::PROBLEM, camera::PROBLEMS],
+            urgency: Urgency::Data,
+            are_found_late: true,
+        }
     }
 
-    fn problems(&self, _: u64) -> BoxFuture<'_, Result<Problems>> {
-        Box::pin(spelling::problems(&self.records))
+    fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {
+        Box::pin(async move {
+            let mut problems = spelling::problems(&self.records).await?;
+            problems.present.extend(self.silent_phones(now_us)?);
+            Ok(problems)
+        })
     }
 }

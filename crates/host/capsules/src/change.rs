@@ -30,6 +30,8 @@ pub struct Change {
     pub version_id: VersionId,
     /// The cached destination of a put or copy, so that later steps need not read the state again.
     pub(crate) target: Option<Box<Target>>,
+    /// The size of a put before its transforms, if any ran.
+    pub(crate) sent_bytes: Option<u64>,
     /// The moves that this change performs, which shared links follow.
     pub(crate) moves: Vec<Move>,
 }

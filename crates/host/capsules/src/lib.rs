@@ -12,7 +12,9 @@
 //!   records/                      the records in the state, and their catalog
 //!   store/                        chunks          maintenance/          repair, moves, scrub, gc
 //!   moves/                        moving files and folders
+//!   saves                         replacing a document with its next version
 //!   trash/                        deleted and replaced versions, snapshots of folders
+//!   camera/                       folders that remember what they have received
 //!   share/                        guest links and location stripping
 //!   spelling/                     the Unicode forms of names
 //!   placement/                    placement programs
@@ -30,6 +32,7 @@ pub mod api;
 mod archived;
 pub mod attached;
 pub mod backup;
+pub mod camera;
 mod capsules;
 mod change;
 mod chunk;
@@ -47,6 +50,7 @@ mod list;
 mod lossy;
 mod maintenance;
 mod media_type;
+mod metadata;
 pub mod mount;
 pub mod moves;
 mod notes;
@@ -59,6 +63,7 @@ mod policy;
 mod put;
 mod record;
 mod records;
+pub mod saves;
 mod secrets;
 mod serve;
 pub mod share;

@@ -45,6 +45,8 @@ pub(crate) const LINK_PATHS_MAX: usize = 200;
 pub(crate) const LINK_BYTES_MAX: usize = 512 << 10;
 /// Maximum unexpired links per creator.
 pub(crate) const LINKS_EACH_MAX: usize = 200;
+/// Maximum camera folders in a realm.
+pub(crate) const CAMERA_FOLDERS_MAX: usize = 100;
 /// Maximum paths in a response that lists damaged files or a capsule's paths.
 pub const PATHS_SHOWN_MAX: usize = 100;
 

@@ -121,8 +121,10 @@ pub struct Received {
     pub(crate) content: Content,
     /// If transforms ran: BLAKE3 of their input, and MD5 of their output.
     transformed: Option<(String, String)>,
+    /// If transforms ran: the size of their input.
+    sent_bytes: Option<u64>,
     plan: Option<Plan>,
-    head: [u8; HEAD_BYTES],
+    pub(crate) head: [u8; HEAD_BYTES],
 }
 
 impl Received {
@@ -228,7 +230,9 @@ impl Capsules {
         }
         let mut record = received.record(attributes);
         self.keep_correction(&now.path, &mut record.details).await?;
-        Ok(now.write(&record)?.holding(Arc::clone(&received.content.hold)))
+        let mut change = now.write(&record)?.holding(Arc::clone(&received.content.hold));
+        change.sent_bytes = received.sent_bytes;
+        Ok(change)
     }
 
     pub(crate) async fn target(
@@ -284,7 +288,15 @@ impl Capsules {
         let (content, plan) = self.store_placed(&target, body.boxed()).await?;
         let md5 = || HEXLOWER.encode(&made.lock().finalize_reset());
         let transformed = target.transforms().then(|| (sent.lock().finalize().to_string(), md5()));
-        Ok(Received { target, content, transformed, plan, head: *head.lock().get_ref() })
+        let sent_bytes = target.transforms().then(|| sent.lock().count());
+        Ok(Received {
+            target,
+            content,
+            transformed,
+            sent_bytes,
+            plan,
+            head: *head.lock().get_ref(),
+        })
     }
 
     /// Places and stores `body`. The returned plan is `None` if the data goes to the first keepers.

@@ -14,7 +14,7 @@ mod summary;
 mod walk;
 mod watch;
 
-pub use contents::{CapsuleWriter, Contents};
+pub use contents::{CapsuleWriter, Contents, camera_folders};
 pub use name::Prefix;
 pub use send::TAGGER;
 pub use summary::Summary;
@@ -39,7 +39,7 @@ use walk::{Walk, Walked};
 pub enum Event<'a> {
     /// The number of files processed so far.
     Progress(u64),
-    /// The path of a file that is added (`+`), changed (`~`), deleted (`-`) or left out as hidden (`!`).
+    /// The path of a file that is added (`+`), changed (`~`), deleted (`-`) or left out (`!`).
     Changed(char, &'a str),
     /// The path of a file that cannot be ingested, and the reason.
     Skipped(&'a str, &'a str),

@@ -30,6 +30,8 @@ pub struct Summary {
     pub unchanged: u64,
     /// Files skipped because they were moved to a private folder in the realm.
     pub hidden: u64,
+    /// Files skipped because their camera folder had them before, and somebody has moved or deleted them.
+    pub left_out: u64,
     /// Files that could not be ingested.
     pub errors: u64,
     /// The time that the pass took.

@@ -1,6 +1,7 @@
 //! Processes capsules concurrently, with a shared progress bar and summary.
 
 use crate::{exit, prelude::*};
+use althing_capsules::camera::LeftOut;
 use futures::{StreamExt as _, stream};
 use indicatif::ProgressBar;
 use serde::Serialize;
@@ -17,6 +18,12 @@ pub(crate) struct Summary {
     /// Log index of the last change.
     #[serde(skip_serializing_if = "Option::is_none")]
     index: Option<u64>,
+    /// The files that a camera folder has already.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    present: Vec<String>,
+    /// The files that a camera folder had before, and did not take again.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    left_out: Vec<String>,
     /// The message of each failure.
     failures: Vec<String>,
     /// The kind of the first failure, which determines the exit code.
@@ -28,6 +35,18 @@ pub(crate) struct Summary {
 pub(crate) struct Done {
     pub bytes: u64,
     pub index: Option<u64>,
+}
+
+/// How a job has ended, short of failing.
+pub(crate) enum Ended {
+    Done(Done),
+    LeftOut { path: String, reason: LeftOut },
+}
+
+impl From<Done> for Ended {
+    fn from(done: Done) -> Self {
+        Self::Done(done)
+    }
 }
 
 pub(crate) struct Batch {
@@ -56,22 +75,30 @@ impl Batch {
     }
 
     /// Runs `work` on every job, continuing after failures, and prints a summary starting with `verb`.
-    pub(crate) async fn run<J>(
+    pub(crate) async fn run<J, E: Into<Ended>>(
         self,
         verb: &str,
         jobs: Vec<J>,
-        work: impl AsyncFn(J, &Progress) -> Result<Done>,
+        work: impl AsyncFn(J, &Progress) -> Result<E>,
     ) -> Outcome {
         let count = jobs.len() as u64;
         let each = async |job| {
             let progress = self.progress();
-            work(job, &progress).await.inspect(|done| progress.set(done.bytes))
+            let ended: Result<Ended> = work(job, &progress).await.map(Into::into);
+            if let Ok(Ended::Done(done)) = &ended {
+                progress.set(done.bytes);
+            }
+            ended
         };
         let mut results = stream::iter(jobs).map(&each).buffer_unordered(CONCURRENCY);
         let mut summary = Summary::default();
         while !summary.should_abort() {
             match results.next().await {
-                Some(Ok(done)) => summary.add(1, &done),
+                Some(Ok(Ended::Done(done))) => summary.add(1, &done),
+                Some(Ok(Ended::LeftOut { path, reason })) => match reason {
+                    LeftOut::Present => summary.present.push(path),
+                    LeftOut::Removed => summary.left_out.push(path),
+                },
                 Some(Err(error)) if count == 1 => return Err(error.into()),
                 Some(Err(error)) => self.fail(&mut summary, error),
                 None => break,
@@ -93,11 +120,10 @@ impl Batch {
     /// Prints the summary of a batch of `count` files, starting with `verb`.
     pub(crate) fn finish(&self, verb: &str, summary: &Summary, count: u64) -> Outcome {
         self.bar.finish_and_clear();
-        let shown = self.out.show(summary, || {
-            format!("{verb} {}, {}", counted(summary.capsules, "file"), size(summary.bytes))
-        });
+        let shown = self.out.show(summary, || summary.text(verb));
         let Some(kind) = summary.first_failure else { return shown };
-        let left = count - summary.capsules;
+        let left =
+            count - summary.capsules - (summary.present.len() + summary.left_out.len()) as u64;
         let message = format!("{left} of {count} files: not {verb}; see the failures above");
         Err(Error::new(kind, message).into())
     }
@@ -108,6 +134,23 @@ impl Summary {
         self.capsules += files;
         self.bytes += done.bytes;
         self.index = self.index.max(done.index);
+    }
+
+    fn text(&self, verb: &str) -> String {
+        let mut lines: Vec<_> =
+            self.left_out.iter().map(|path| format!("not stored: {}", printable(path))).collect();
+        lines.push(format!("{verb} {}, {}", counted(self.capsules, "file"), size(self.bytes)));
+        if !self.present.is_empty() {
+            let files = counted(self.present.len() as u64, "file");
+            lines.push(format!("skipped {files} that the camera folder has already"));
+        }
+        if !self.left_out.is_empty() {
+            let files = counted(self.left_out.len() as u64, "file");
+            lines.push(format!(
+                "left out {files} that somebody has moved or deleted from the camera folder; --again adds them"
+));
+        }
+        lines.join("\n")
     }
 
     /// The number of files that were done or have failed.

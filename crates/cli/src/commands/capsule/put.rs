@@ -1,17 +1,23 @@
 //! `althing file put`.
 
 use super::{
-    batch::{Batch, Done, Progress, naming},
+    batch::{Batch, Done, Ended, Progress, naming},
     select::{check_is_no_folder, folder, placed},
     source,
 };
-use crate::{commands::private::slips, prelude::*, values::file_error};
+use crate::{
+    commands::{camera, private::slips},
+    prelude::*,
+    values::file_error,
+};
 use althing_capsules::{
     Attributes, FilePath,
-    api::{CAPSULE_PUT, PutInput},
+    api::{CAPSULE_PUT, CameraPutInput, PutInput},
+    camera::CameraFolder,
     path,
 };
 use althing_client::{Bytes, Upload};
+use althing_ingest::camera_folders;
 use althing_media::MediaKind;
 use glob::{MatchOptions, Pattern};
 use std::{
@@ -29,6 +35,7 @@ If the connection breaks, the upload resumes by itself. If the command ends earl
 continues each file where it left off. Links and devices in a folder are skipped.
 
 A file that has the same path is replaced. The trash keeps it, unless a policy turns the trash off.
+A camera folder keeps both files instead, and leaves out what it has received before.
 
 Examples:
   althing file put photo.jpg /photos/beach.jpg --meta place=Vik
@@ -45,6 +52,9 @@ pub(crate) struct Args {
     /// Skip the on-write transforms; requires the grant sys/put_raw
     #[arg(long)]
     raw: bool,
+    /// In a camera folder, also add the files that it has received before
+    #[arg(long)]
+    again: bool,
     /// The media type [default: detected from the first bytes, or else from the file extension]
     #[arg(long = "type", value_name = "TYPE")]
     content_type: Option<String>,
@@ -112,9 +122,10 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     if let Some(note) = slips::of_path(&remote, &path::rooted(&args.path), remedy).await {
         context.out.note(&note);
     }
+    let cameras = camera_folders(&remote.client, context.globals.read).await?;
     let batch = Batch::new(context.out, jobs.iter().flatten().map(|job| job.bytes).sum());
     let all = batch.run("put", jobs, async |job, progress| {
-        put(&remote, job?, args.raw, &attributes, progress).await
+        put(&remote, job?, args, &cameras, &attributes, progress).await
     });
     all.await
 }
@@ -122,11 +133,12 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 async fn put(
     remote: &Remote,
     job: Job,
-    raw: bool,
+    args: &Args,
+    cameras: &[CameraFolder],
     attributes: &Attributes,
     progress: &Progress,
-) -> Result<Done> {
-    let mut upload = Upload::new(&FilePath::parse(&job.path)?, raw);
+) -> Result<Ended> {
+    let mut upload = Upload::new(&FilePath::parse(&job.path)?, args.raw);
     let said = [
         // Files in /proc report a size of zero.
         ("size", job.bytes.filter(|bytes| *bytes > 0).map(|bytes| bytes.to_string())),
@@ -149,9 +161,25 @@ async fn put(
         let upload = upload.name;
         let input =
             PutInput { path, upload, size: bytes, content_type, metadata, ..PutInput::default() };
-        Ok(Done { bytes, index: remote.transact(CAPSULE_PUT, &input).await? })
+        if args.again || cameras.iter().any(|camera| camera.contains(&job.path)) {
+            return deliver(remote, CameraPutInput { again: args.again, ..input.into() }).await;
+        }
+        Ok(Ended::Done(Done { bytes, index: remote.transact(CAPSULE_PUT, &input).await? }))
     };
     put.await.map_err(|error| naming(&job.path, error))
+}
+
+async fn deliver(remote: &Remote, input: CameraPutInput) -> Result<Ended> {
+    let path = input.path.clone();
+    let bytes = input.size;
+    let delivered = camera::deliver(remote, input).await?;
+    if let Some(reason) = delivered.left_out {
+        return Ok(Ended::LeftOut { path, reason });
+    }
+    if let Some(beside) = &delivered.path {
+        remote.out.note(&format!("{path} is another file, so this one was stored as {beside}"));
+    }
+    Ok(Ended::Done(Done { bytes, index: delivered.change.index }))
 }
 
 /// Adds the file's mtime to `attributes`, since scans have no embedded date. Returns `None` unless it is a photo or

@@ -1,6 +1,6 @@
 //! Completes a multipart upload by writing the chosen parts as a single put.
 
-use super::uploads::{Name, Part, RequestHash};
+use super::uploads::{Name, Origin, Part, RequestHash};
 use crate::{
     conditions::{Conditions, Write},
     functions::Call,
@@ -66,6 +66,8 @@ async fn assemble(
     if input.mpu_object_size.is_some_and(|claimed| claimed != size as i64) {
         return Err(mismatch("x-amz-mp-object-size"));
     }
+    // A copy may be half of a move, whose source is deleted next.
+    plan.again = parts.iter().any(|part| part.origin == Origin::Copied);
     let etag = etag(&parts);
     let claims = unverified_claims(headers, &parts);
     if plan.algorithm.is_none() {

@@ -28,7 +28,7 @@ use s3s::{
     },
 };
 use std::{sync::Arc, time::SystemTime};
-use uploads::{Name, Part};
+use uploads::{Name, Origin, Part};
 
 impl Name {
     fn new(call: &Call, bucket: String, key: String, id: String) -> Self {
@@ -84,7 +84,7 @@ fn is_composite(algorithm: Option<Algorithm>, requested: Option<&str>) -> Answer
 pub(crate) async fn put_part(call: Call, input: UploadPartInput) -> Answer<UploadPartOutput> {
     let (payload, body) = Payload::of(&call, input.body)?;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    let part = store(&call, &name, input.part_number, payload, body).await?;
+    let part = store(&call, &name, input.part_number, Origin::Sent, payload, body).await?;
     let e_tag = Some(ETag::Strong(part.digests.etag()));
     let server_side_encryption = part.encryption.clone();
     let output = UploadPartOutput { e_tag, server_side_encryption, ..Default::default() };
@@ -114,7 +114,8 @@ pub(crate) async fn copy_part(
     call.uploads.read(&name, |_| ())?;
     copy::guard_result(&call, &source, &place).await?;
     let body = call.capsules.read(&call.context, &source.found, range).await?;
-    let part = store(&call, &name, input.part_number, Payload::default(), body).await?;
+    let part =
+        store(&call, &name, input.part_number, Origin::Copied, Payload::default(), body).await?;
     spellings::note_copy(&call, &from, &place).await?;
     let e_tag = Some(ETag::Strong(part.digests.etag()));
     let last_modified = Some(part.time.into());
@@ -131,6 +132,7 @@ async fn store(
     call: &Call,
     name: &Name,
     number: i32,
+    origin: Origin,
     payload: Payload,
     body: Body,
 ) -> Answer<Arc<Part>> {
@@ -147,8 +149,13 @@ async fn store(
     let body = payload.watch(body);
     let announced = Announced { size, attributes: plan.attributes, upload: Some(name.id.clone()) };
     let content = call.capsules.receive_part(&call.context, &place.path, announced, body).await?;
-    let part =
-        Arc::new(Part { content, digests: payload.verify()?, time: SystemTime::now(), encryption });
+    let part = Arc::new(Part {
+        content,
+        digests: payload.verify()?,
+        origin,
+        time: SystemTime::now(),
+        encryption,
+    });
     call.uploads.add(name, number, Arc::clone(&part))?;
     Ok(part)
 }

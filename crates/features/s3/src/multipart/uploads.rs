@@ -32,8 +32,16 @@ pub(super) struct Name {
 pub(crate) struct Part {
     pub(super) content: Content,
     pub(super) digests: Digests,
+    pub(super) origin: Origin,
     pub(super) time: SystemTime,
     pub(super) encryption: Option<dto::ServerSideEncryption>,
+}
+
+/// Where the bytes of a part came from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    Sent,
+    Copied,
 }
 
 /// The MD5 of a completion request and its token, used to recognise retries.

@@ -1,5 +1,6 @@
 //! Tests versioning and lifecycles against an in-process realm.
 
+mod camera;
 mod spellings;
 
 use crate::{

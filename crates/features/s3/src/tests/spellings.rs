@@ -17,7 +17,7 @@ impl Server {
     }
 
     /// Lists the keys and folders of all pages.
-    async fn keys(&self, caller: u8, mut input: dto::ListObjectsV2Input) -> Vec<String> {
+    pub(super) async fn keys(&self, caller: u8, mut input: dto::ListObjectsV2Input) -> Vec<String> {
         let mut all = Vec::new();
         loop {
             let page = list::v2(self.call(caller), input.clone()).await.unwrap();

@@ -7,9 +7,9 @@ use std::collections::HashMap;
 
 const GENERATION_MAX: usize = 4_096;
 
-/// The private paths that each caller's files went to most recently.
+/// The paths that each caller's files went to most recently.
 #[derive(Default)]
-pub(super) struct RecentDestinations(Mutex<Generations>);
+pub(crate) struct RecentDestinations(Mutex<Generations>);
 
 #[derive(Default)]
 struct Generations {
@@ -18,7 +18,7 @@ struct Generations {
 }
 
 impl RecentDestinations {
-    pub(super) fn insert(&self, context: &Context, file: &str, to: &str) {
+    pub(crate) fn insert(&self, context: &Context, file: &str, to: &str) {
         let mut all = self.0.lock();
         if all.current.len() >= GENERATION_MAX {
             all.previous = std::mem::take(&mut all.current);
@@ -26,7 +26,7 @@ impl RecentDestinations {
         all.current.insert(key(context, file), to.to_owned());
     }
 
-    pub(super) fn get(&self, context: &Context, file: &str) -> Option<String> {
+    pub(crate) fn get(&self, context: &Context, file: &str) -> Option<String> {
         let key = key(context, file);
         let all = self.0.lock();
         all.current.get(&key).or_else(|| all.previous.get(&key)).cloned()

@@ -1,15 +1,16 @@
 //! Capsule operations. Content is transferred over HTTP or through the [`bytes`](super::bytes) operations.
 
-use super::{on_sys, with};
+use super::{camera::CameraPutInput, on_sys, with};
 use crate::{
     Attributes, Capsule, Capsules, Concluded, INGEST_SOURCE, Received, Selection, Upload, UploadId,
     access::{SEAL, need, write_need},
     api,
+    camera::{Delivered, Delivery},
     limits::PATHS_SHOWN_MAX,
     path::rooted,
 };
 use althing_operations::{Context, Nothing, Operation, RequiredGrant};
-use althing_protocol::Result;
+use althing_protocol::{Cause, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -206,17 +207,38 @@ pub struct PutInput {
 }
 
 async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Result<Concluded> {
-    let PutInput { path, upload: name, size, content_type, metadata, if_revision, sign } = input;
+    let path = rooted(&input.path);
+    let is_ingest = input.metadata.contains_key(INGEST_SOURCE);
+    // This output cannot say that a file was left out, and its sender might delete the only copy.
+    let stored = finish_upload(&capsules, &context, input.into()).await?.require_stored(&path);
+    // With this cause, a released `ingest` counts the file as left out and goes on.
+    stored.map_err(|error| if is_ingest { error.because(Cause::PrivateFolder) } else { error })
+}
+
+pub(super) async fn finish_upload(
+    capsules: &Arc<Capsules>,
+    context: &Context,
+    input: CameraPutInput,
+) -> Result<Delivered> {
+    let CameraPutInput {
+        path,
+        upload: name,
+        size,
+        content_type,
+        metadata,
+        if_revision,
+        again,
+        sign,
+    } = input;
     let attributes = Attributes { content_type, metadata, etag: None };
-    let capsules = &capsules;
-    let context = &context;
+    let delivery = Delivery { again, if_revision, client_signs: sign, ..Delivery::default() };
     let path = &path;
     let write = |received: Received| async move {
         if attributes.metadata.contains_key(INGEST_SOURCE) {
             capsules.trash.refuse_hidden(path, &received.record(attributes.clone())).await?;
         }
         let change = capsules.seal(context, &received, attributes).await?;
-        capsules.conclude(context, change.expect(&rooted(path), if_revision), sign).await
+        capsules.deliver(context, change, delivery).await
     };
     capsules.with_upload(context, path, &Upload { name, size }, write).await
 }

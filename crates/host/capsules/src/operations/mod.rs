@@ -4,6 +4,7 @@
 //! transaction for the client to sign.
 
 pub mod bytes;
+pub mod camera;
 pub mod capsule;
 pub mod keys;
 pub mod placement;
@@ -24,6 +25,7 @@ use std::sync::Arc;
 pub fn all(capsules: &Arc<Capsules>) -> Vec<Operation> {
     let lists = [
         bytes::operations,
+        camera::operations,
         capsule::queries,
         capsule::actions,
         placement::operations,

@@ -8,8 +8,8 @@ use super::{
     detour::Hiding, file_of, hidden, private_drops::PrivateDrops, release::Marker,
 };
 use crate::{
-    Change, Rule, attached, chunk::Link, json, keys::Keys, maintenance::Place, mount,
-    record::Record, records::Records,
+    Change, Rule, attached, camera::Cameras, chunk::Link, json, keys::Keys, maintenance::Place,
+    mount, record::Record, records::Records,
 };
 use althing_machine::capsules::{AtPath, Dropped};
 use althing_operations::text::encode_base64;
@@ -126,6 +126,8 @@ impl Trash {
             return Ok(None);
         };
         let snapshots = Snapshots::of(view)?;
+        // An unreadable list must not stop the trash.
+        let cameras = Cameras::read(view, &keys).unwrap_or_default();
         let mut change = Change::default();
         // The catalog lacks this batch's versions, so only the next batch can hide them.
         let mut unlisted = HashSet::new();
@@ -145,6 +147,7 @@ impl Trash {
                             break 'batch;
                         }
                     }
+                    change = change.and(cameras.adopt(view, &keys, &old.path, &record)?);
                     unlisted.insert(record.details.id);
                     change = entry.add_record(change, &record, next, &snapshots)?;
                 }
@@ -189,6 +192,8 @@ struct Loss {
     has_same_content: bool,
     /// Versioning applies, and the next version of the path has a different id.
     has_newer_version: bool,
+    /// The file is litter, a placeholder, or in the trash already.
+    is_disposable: bool,
 }
 
 /// How long a dropped record stays in the trash.
@@ -209,7 +214,7 @@ impl Loss {
             return Retention::Versioning;
         }
         // Readers of the old folder must not be able to restore a file that was moved to a private one.
-        if self.is_moved || self.has_same_content {
+        if self.is_moved || self.has_same_content || self.is_disposable {
             return Retention::SnapshotsOnly;
         }
         Retention::TrashTime
@@ -326,12 +331,15 @@ impl<'a> Entry<'a> {
             return Ok(None);
         }
         let replacement = self.new.get(path);
+        let mark = content.details.disposable.as_ref();
         let loss = Loss {
             is_moved: self.new_ids.contains(&content.details.id),
             is_replaced: replacement.is_some(),
             has_same_content: replacement
                 .is_some_and(|new| new.details.hash == content.details.hash),
             has_newer_version: successor.is_some_and(|id| id != record.details.version_id),
+            is_disposable: mark
+                .is_some_and(|it| it.skips_trash(path, replacement.is_some(), self.time_us)),
         };
         let predates_file = old.modify < file.create;
         if is_sidecar && (loss.is_moved || predates_file) {
@@ -404,7 +412,7 @@ fn is_made_from(new: &Record, old: &Record) -> bool {
 
 /// Returns the trash retention for `path`. An unreadable policy yields the default, so that it neither blocks nor
 /// disables the trash. Blocks.
-pub(super) fn trash_time_us(view: &View, path: &str) -> u64 {
+pub(crate) fn trash_time_us(view: &View, path: &str) -> u64 {
     let time = Rule::nearest(view, path).and_then(|rule| rule.policy.trash_time());
     time.unwrap_or(TRASH_TIME_DEFAULT).as_micros().try_into().unwrap_or(u64::MAX)
 }

@@ -2,6 +2,8 @@
 //!
 //! The next ingest would see the file as missing, and its user may lack access to the private folder. The move is
 //! therefore recorded under a hashed key that reveals neither path.
+//!
+//! This is all that an ordinary folder remembers. A [camera folder](crate::camera) remembers every file, on every route.
 
 use super::Trash;
 use crate::record::Record;

@@ -4,7 +4,9 @@ use crate::admission::Permit;
 use crate::host::Host;
 use crate::server::http::parameters;
 use crate::server::lingering::Lingering;
-use althing_capsules::{Announced, Attributes, UploadId, operations::capsule::Uploaded};
+use althing_capsules::{
+    Announced, Attributes, UploadId, camera::Delivery, operations::capsule::Uploaded,
+};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use axum::Json;
@@ -21,6 +23,8 @@ const FORM: &str = "application/x-www-form-urlencoded";
 struct Parameters {
     #[serde(default)]
     raw: bool,
+    #[serde(default)]
+    again: bool,
     if_revision: Option<u64>,
     upload: Option<String>,
     offset: Option<u64>,
@@ -48,8 +52,8 @@ pub(super) async fn put(
     let metadata = metadata.map_err(|error| {
         Error::invalid(format!("parameter metadata: expected an object of strings: {error}"))
     })?;
-    let Parameters { raw, if_revision, offset, size, .. } = given;
-    if let (Some(name), None) = (&given.upload, if_revision) {
+    let Parameters { raw, again, if_revision, offset, size, .. } = given;
+    if let (Some(name), None, false) = (&given.upload, if_revision, again) {
         // The first request of an upload passes its size and attributes to the placement program.
         let attributes = Attributes { content_type: given.content_type, metadata, etag: None };
         let announced = Announced { size, attributes, upload: None };
@@ -62,7 +66,7 @@ pub(super) async fn put(
     if offset.is_some() || size.is_some() || texts.iter().any(Option::is_some) {
         return Err(Error::invalid(
             "parameters: `offset`, `size`, `type` and `metadata` need `upload`, and `if_revision` \
-             cannot be combined with `upload`",
+             or `again` cannot be combined with `upload`",
         ));
     }
     let given = head.headers.get(header::CONTENT_TYPE).filter(|given| *given != FORM);
@@ -72,8 +76,9 @@ pub(super) async fn put(
     let size = length.and_then(|length| length.to_str().ok()?.parse().ok());
     let announced = Announced { size, attributes: attributes.clone(), upload: None };
     let received = capsules.receive(&context, path, raw, announced, body).await?;
-    let change = capsules.seal(&context, &received, attributes).await?.expect(path, if_revision);
-    Ok(Json(capsules.conclude(&context, change, false).await?).into_response())
+    let change = capsules.seal(&context, &received, attributes).await?;
+    let delivery = Delivery { again, if_revision, ..Delivery::default() };
+    Ok(Json(capsules.deliver(&context, change, delivery).await?).into_response())
 }
 
 /// Rejects unsupported range and conditional headers. Ignoring them would overwrite a capsule that the client meant to

@@ -45,9 +45,9 @@ fn read(id: &str, summary: &str) -> Value {
 }
 
 fn put() -> Value {
-    let either = ["ActionCapsulePutV1Output", "QueryCapsuleUploadV1Output"]
+    let either = ["ActionCameraPutV1Output", "QueryCapsuleUploadV1Output"]
         .map(|name| shared("schemas", name));
-    let about = "The entry that wrote the capsule. With `upload`, the next offset.";
+    let about = "The entry that wrote the capsule, or why a camera folder left it out. With `upload`, the next offset.";
     json!({
         "operationId": "PutCapsule",
         "tags": ["bytes"],
@@ -56,6 +56,7 @@ fn put() -> Value {
         "parameters": [
             raw("Skip the `on-write` transforms. If there are any, this requires `sys/put_raw`."),
             parameter("if_revision", "Write only while the path has this revision; 0 for a free path.", schemas::index()),
+            parameter("again", "Store it even if its camera folder has received it before.", json!({ "type": "boolean" })),
             parameter("upload", "A name of your choice for an upload that can be resumed.", text()),
             parameter("offset", "Bytes of the upload before this body. 0 restarts it.", schemas::index()),
             parameter("size", "With `upload`: the total size, for the placement program.", schemas::index()),

@@ -3,13 +3,19 @@
 //! Phones and other ingests may write under the same prefix, so an ingest marks its own capsules ([`held`]) and
 //! modifies only those. [`plan`] computes the differences, and this module applies them.
 
+mod camera;
 mod folders;
 mod held;
 mod local;
 mod plan;
 
+pub use camera::camera_folders;
+
 use crate::{Event, Listener, Options, Problem, Reach, Summary, Touched, guard};
-use althing_capsules::api::{PutInput, RemoveInput};
+use althing_capsules::{
+    api::{CameraPutInput, PutInput, RemoveInput},
+    camera::LeftOut,
+};
 use althing_client::{Client, Upload};
 use althing_operations::shown::printable;
 use althing_protocol::{Cause, Error, Kind, Result, without_subject};
@@ -29,6 +35,7 @@ const UPLOADS_MAX: usize = 8;
 const REPLACED: &str = "is not the same folder as at the last ingest, and its files are missing";
 
 /// The result for one file.
+#[derive(Clone, Copy)]
 enum Done {
     Added,
     Changed,
@@ -37,6 +44,8 @@ enum Done {
     Unfinished,
     /// The file's capsule was moved to a private folder.
     Hidden,
+    /// A camera folder has received the file before.
+    LeftOut(LeftOut),
     Nothing,
 }
 
@@ -46,6 +55,8 @@ pub trait CapsuleWriter {
     fn send_file(&self, upload: &mut Upload, file: &Path) -> impl Future<Output = Result<u64>>;
     /// Turns an upload into a capsule.
     fn put(&self, input: PutInput) -> impl Future<Output = Result<()>>;
+    /// Turns an upload into a capsule, unless its camera folder leaves it out.
+    fn deliver(&self, input: CameraPutInput) -> impl Future<Output = Result<Option<LeftOut>>>;
     /// Removes a capsule.
     fn remove(&self, input: RemoveInput) -> impl Future<Output = Result<()>>;
 }
@@ -56,15 +67,15 @@ pub struct Contents<'a, W> {
     client: &'a Client,
     writer: &'a W,
     marks: Marks,
-    /// Stamps of files that the node rejected as hidden, so that watch mode does not upload them again on every rescan.
-    hidden: Mutex<HashMap<PathBuf, Stamp>>,
+    /// The files that the node did not want, so that watch mode does not read them again on every rescan.
+    declined: Mutex<HashMap<PathBuf, (Stamp, Done)>>,
 }
 
 impl<'a, W: CapsuleWriter> Contents<'a, W> {
     /// Creates the ingest without contacting the node.
     pub fn new(options: &'a Options, client: &'a Client, writer: &'a W) -> Self {
         let marks = Marks::new(&options.root, &options.prefix.to_string());
-        Self { options, client, writer, marks, hidden: Mutex::default() }
+        Self { options, client, writer, marks, declined: Mutex::default() }
     }
 
     /// Brings the capsules of the touched files up to date.
@@ -128,7 +139,8 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
             Touched::Paths(paths) => paths,
         };
         tops.retain(|top, reach| *reach == Reach::Below || !top.is_dir());
-        let mut plan = Plan::default();
+        let cameras = camera_folders(self.client, self.options.read).await?;
+        let mut plan = Plan { cameras, ..Plan::default() };
         for top in tops.into_keys() {
             match plan::path_of(self.options, &top) {
                 Ok(path) => {
@@ -154,13 +166,27 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
     }
 
     async fn put(&self, put: &Put, open: &HashSet<PathBuf>) -> Result<Done> {
-        let Put { file, path, stamp, revision } = put;
-        if self.hidden.lock().get(file) == Some(stamp) {
-            return Ok(Done::Hidden);
+        let known = self.declined.lock().get(&put.file).cloned();
+        if let Some((_, done)) = known.filter(|(stamp, _)| *stamp == put.stamp) {
+            return Ok(done);
         }
+        let done = self.send(put, open).await?;
+        if matches!(done, Done::Hidden | Done::LeftOut(_)) {
+            self.declined.lock().insert(put.file.clone(), (put.stamp.clone(), done));
+        }
+        Ok(done)
+    }
+
+    async fn send(&self, put: &Put, open: &HashSet<PathBuf>) -> Result<Done> {
+        let Put { file, path, stamp, revision } = put;
         let has_changed = || Stamp::of(file).as_ref() != Ok(stamp);
         if open.contains(file) || has_changed() {
             return Ok(Done::Unfinished);
+        }
+        if revision.is_none()
+            && let Some(reason) = camera::check(self.client, self.options.read, put).await?
+        {
+            return Ok(Done::LeftOut(reason));
         }
         if !self.options.dry_run {
             let mut upload = Upload::new(path, false);
@@ -175,18 +201,23 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
                 upload: upload.name,
                 size: sent?,
                 metadata: self.marks.metadata(path, stamp, &mark),
-                if_revision: Some(*revision),
+                if_revision: *revision,
                 ..PutInput::default()
             };
-            match self.writer.put(input).await {
+            let left_out = match revision {
+                Some(_) => self.writer.put(input).await.map(|()| None),
+                None => self.writer.deliver(input.into()).await,
+            };
+            match left_out {
                 Err(error) if error.kind == Kind::Conflict && error.is(Cause::PrivateFolder) => {
-                    self.hidden.lock().insert(file.clone(), stamp.clone());
                     return Ok(Done::Hidden);
                 }
-                stored => stored?,
+                Err(error) => return Err(error),
+                Ok(Some(reason)) => return Ok(Done::LeftOut(reason)),
+                Ok(None) => {}
             }
         }
-        Ok(if *revision == 0 { Done::Added } else { Done::Changed })
+        Ok(if revision.unwrap_or(0) == 0 { Done::Added } else { Done::Changed })
     }
 
     async fn delete(&self, file: &Path, path: &str, held: &StoredCapsule) -> Result<Done> {
@@ -235,6 +266,11 @@ impl Tally<'_> {
             Done::Changed => (&mut self.summary.changed, '~'),
             Done::Deleted => (&mut self.summary.deleted, '-'),
             Done::Hidden => (&mut self.summary.hidden, '!'),
+            Done::LeftOut(LeftOut::Removed) => (&mut self.summary.left_out, '!'),
+            Done::LeftOut(LeftOut::Present) => {
+                self.summary.unchanged += 1;
+                return;
+            }
             Done::Unfinished if self.is_whole => {
                 return self.problem(
                     file,

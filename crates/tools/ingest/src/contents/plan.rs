@@ -5,7 +5,11 @@ use super::{
     held::StoredCapsule,
     local::{self, Stamp},
 };
-use althing_capsules::{FilePath, path};
+use althing_capsules::{
+    FilePath,
+    camera::{CameraFolder, is_transient},
+    path,
+};
 use althing_protocol::{Error, Result};
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -17,6 +21,7 @@ use walkdir::WalkDir;
 /// The changes to make in one pass.
 #[derive(Default)]
 pub(super) struct Plan {
+    pub cameras: Vec<CameraFolder>,
     pub scanned: u64,
     pub unchanged: u64,
     pub puts: Vec<Put>,
@@ -37,8 +42,8 @@ pub(super) struct Put {
     pub file: PathBuf,
     pub path: String,
     pub stamp: Stamp,
-    /// Revision of the capsule to replace, or 0 if there is none.
-    pub revision: u64,
+    /// Revision of the capsule to replace, or 0 if there is none. `None` in a camera folder, which replaces nothing.
+    pub revision: Option<u64>,
 }
 
 impl Plan {
@@ -72,11 +77,15 @@ impl Plan {
                 }
             }
         }
-        held.retain(|_, held| held.is_own);
+        held.retain(|path, held| held.is_own && !self.is_in_camera(path));
         self.missing.extend(held.into_iter().filter_map(|(path, held)| {
             let file = file_of(options, &path)?;
             local::is_gone(&file).then_some((file, path, held))
         }));
+    }
+
+    fn is_in_camera(&self, path: &str) -> bool {
+        self.cameras.iter().any(|camera| camera.contains(path)) && !is_transient(path)
     }
 
     /// Keeps the capsules of files that were only respelled, since a put replaces them.
@@ -103,7 +112,17 @@ impl Plan {
                 "another local file has this path in another Unicode form; rename one of them",
             ));
         }
-        let revision = match held.remove(other.unwrap_or(&path)) {
+        let held = held.remove(other.unwrap_or(&path));
+        if self.is_in_camera(&path) {
+            let is_intact = held.is_some_and(|held| held.is_own && held.stamp == stamp.text());
+            return Ok((!is_intact).then(|| Put {
+                file: file.to_owned(),
+                path,
+                stamp,
+                revision: None,
+            }));
+        }
+        let revision = match held {
             None => 0,
             // The capsule's mark must name the new spelling.
             Some(held) if held.is_own && other.is_some() => held.revision,
@@ -125,7 +144,7 @@ impl Plan {
                 )));
             }
         };
-        Ok(Some(Put { file: file.to_owned(), path, stamp, revision }))
+        Ok(Some(Put { file: file.to_owned(), path, stamp, revision: Some(revision) }))
     }
 }
 

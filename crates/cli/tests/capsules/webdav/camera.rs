@@ -1,0 +1,92 @@
+//! Tests a phone's backup, with rclone as its app.
+
+use crate::camera::{AS_ANN, photos, tidy, with_roll};
+use althing_harness::House;
+use std::{fs, process::Command};
+
+struct Phone<'a> {
+    house: &'a House,
+    url: String,
+    obscured_password: String,
+}
+
+impl<'a> Phone<'a> {
+    /// Sets up one of Ann's phones, with the camera folder `/photos/cam`.
+    fn new(house: &'a House, device: &str) -> Self {
+        let made =
+            house.json(&format!("{AS_ANN} password new {device} --camera /photos/cam --shared"));
+        let url = format!("{}/dav/photos/cam/", house.url);
+        let phone = Self { house, url, obscured_password: String::new() };
+        let obscure = format!("obscure {}", made["password"].as_str().unwrap());
+        Self { obscured_password: phone.rclone(&obscure).trim().into(), ..phone }
+    }
+
+    /// Runs a command that must report no error, and returns all its output.
+    #[track_caller]
+    fn rclone(&self, line: &str) -> String {
+        let ran = Command::new("rclone")
+            .args(line.split(' '))
+            .args(["--config=", "--retries=1", "--low-level-retries=1"])
+            .env("NO_PROXY", "*")
+            .env("RCLONE_WEBDAV_URL", &self.url)
+            .env("RCLONE_WEBDAV_USER", "ann")
+            .env("RCLONE_WEBDAV_PASS", &self.obscured_password)
+            .current_dir(self.house.user.path(""))
+            .output()
+            .expect("rclone must be installed");
+        let said = String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap();
+        assert!(ran.status.success() && !said.contains("ERROR"), "rclone {line}: {said}");
+        said
+    }
+
+    #[track_caller]
+    fn has_nothing_to_do(&self, line: &str) {
+        let said = self.rclone(&format!("{line} -v"));
+        assert!(said.contains("nothing to transfer") && !said.contains("Deleted"), "{said}");
+    }
+}
+
+#[test]
+fn the_next_backup_neither_undoes_tidying_nor_deletes() {
+    let house = with_roll();
+    let phone = Phone::new(&house, "phone");
+    phone.rclone("copy roll :webdav:");
+    tidy(&house);
+    phone.has_nothing_to_do("copy roll :webdav:");
+    house.user.write("roll/new.jpg", "new");
+    phone.rclone("copy roll :webdav: --ignore-times");
+    assert_eq!(photos(&house), ["kept.jpg", "new.jpg"]);
+
+    for name in ["roll/kept.jpg", "roll/hidden.jpg"] {
+        fs::remove_file(house.user.path(name)).unwrap();
+    }
+    phone.rclone("sync roll :webdav:");
+    phone.has_nothing_to_do("sync roll :webdav:");
+    assert_eq!(photos(&house), ["kept.jpg", "new.jpg"]);
+
+    house.says("file mv /photos/cam /photos/2026");
+    phone.has_nothing_to_do("sync roll :webdav:");
+}
+
+#[test]
+fn two_phones_may_use_one_name_and_upload_through_temporary_ones() {
+    let house = with_roll();
+    house.user.write("other/kept.jpg", "from the tablet");
+    let phone = Phone::new(&house, "phone");
+    let tablet = Phone::new(&house, "tablet");
+    phone.rclone("copy roll :webdav:");
+    tidy(&house);
+    for (file, name) in [("other/kept.jpg", "kept.jpg"), ("roll/hidden.jpg", "again.jpg")] {
+        tablet.rclone(&format!("copyto {file} :webdav:upload.part"));
+        tablet.rclone(&format!("moveto :webdav:upload.part :webdav:{name}"));
+    }
+    assert_eq!(photos(&house), ["kept (2).jpg", "kept.jpg"]);
+    phone.has_nothing_to_do("copy roll :webdav:");
+    tablet.has_nothing_to_do("copy other :webdav:");
+    assert_eq!(phone.rclone("cat :webdav:kept.jpg"), "kept");
+    assert_eq!(tablet.rclone("cat :webdav:kept.jpg"), "from the tablet");
+
+    house.says(&format!("{AS_ANN} password revoke tablet"));
+    let listed = house.says("camera list");
+    assert!(listed.contains("/phone") && !listed.contains("/tablet"), "{listed}");
+}

@@ -1,0 +1,113 @@
+//! A phone's view of its camera folder: what it has sent, as if nothing had left.
+//!
+//! The rules are those of [`althing_capsules::camera`]. All paths must be in their stored spelling.
+
+use crate::{drive::Drive, saves};
+use althing_capsules::{
+    Attributes, FolderPath, Found, Received, Selection,
+    camera::{Delivery, Listed, Seen, Sender, SyncClient},
+    limits::PAGE_ITEMS_MAX,
+};
+use althing_protocol::Result;
+use std::collections::BTreeMap;
+
+/// One request of a phone.
+#[derive(Clone)]
+pub(crate) struct Phone {
+    drive: Drive,
+    device: String,
+    client: SyncClient,
+    pub(crate) folder: FolderPath,
+}
+
+/// One page of a listing. It may be empty although another follows.
+pub(crate) struct Page {
+    /// By path. A real folder has no [`Found`].
+    pub(crate) items: BTreeMap<String, Listed<Option<Found>>>,
+    pub(crate) next: Option<String>,
+}
+
+impl Phone {
+    /// Begins a request. Any request shows that the phone's backup still runs.
+    pub(crate) async fn check_in(drive: &Drive, device: &str, folder: &FolderPath) -> Self {
+        let client = SyncClient::new(&drive.context, Some(device));
+        drive.capsules.check_in_phone(&client, folder).await;
+        Self { drive: drive.clone(), device: device.into(), client, folder: folder.clone() }
+    }
+
+    /// What a stat of a file must report. For a download, see [`Seen::into_file`].
+    pub(crate) async fn sees(&self, path: &str) -> Result<Seen> {
+        self.drive.capsules.seen_by_client(&self.client, path).await
+    }
+
+    /// Whether `folder` exists for the phone, even if all its files have left.
+    pub(crate) async fn has_folder(&self, folder: &FolderPath) -> Result<bool> {
+        if *folder == self.folder {
+            return Ok(true);
+        }
+        let selection = Selection { prefix: folder.to_string(), limit: 1, ..Selection::default() };
+        let Drive { capsules, context, .. } = &self.drive;
+        Ok(!capsules.list(context, selection.clone()).await?.capsules.is_empty()
+            || capsules.receipts_of_client(&self.client, selection).await?.is_some())
+    }
+
+    pub(crate) async fn list(&self, selection: Selection) -> Result<Page> {
+        let Drive { capsules, context, .. } = &self.drive;
+        let listing = capsules.list(context, selection.clone()).await?;
+        let receipts = capsules.receipts_of_client(&self.client, selection).await?;
+        let files = listing.capsules.into_iter().map(|file| (file.path().to_owned(), Some(file)));
+        let actual = files.chain(listing.folders.into_iter().map(|folder| (folder, None)));
+        let Some(receipts) = receipts else {
+            let items = actual.map(|(path, file)| (path, Listed::Actual(file))).collect();
+            return Ok(Page { items, next: listing.next });
+        };
+        let page = receipts.merge(actual, listing.next);
+        Ok(Page { items: page.items, next: page.next })
+    }
+
+    pub(crate) async fn put(&self, received: &Received, attributes: Attributes) -> Result<()> {
+        let Drive { capsules, context, .. } = &self.drive;
+        let change = capsules.seal(context, received, attributes).await?.noting_litter(received)?;
+        let sender = Sender::SyncClient { device: Some(self.device.clone()), spelled: None };
+        capsules
+            .deliver(context, change, Delivery { sender, ..Delivery::default() })
+            .await
+            .map(drop)
+    }
+
+    /// Changes the metadata in the receipt for `path`, if there is one.
+    pub(crate) async fn set_metadata(
+        &self,
+        path: &str,
+        metadata: BTreeMap<String, String>,
+    ) -> Result<()> {
+        self.drive.capsules.copy_receipt(&self.client, path, path, Some(metadata)).await.map(drop)
+    }
+
+    /// Replaces no photo, so the file at `to` need not be deleted first.
+    pub(crate) async fn move_file(&self, from: &str, to: &str) -> Result<()> {
+        self.drive.capsules.rename_for_client(&self.client, from, to).await
+    }
+
+    pub(crate) async fn delete_file(&self, path: &str) -> Result<()> {
+        match self.drive.capsules.delete_for_client(&self.client, path).await? {
+            Some(litter) => saves::delete_file(&self.drive, &litter, None).await,
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) async fn delete_folder(&self, folder: &FolderPath) -> Result<()> {
+        let mut selection =
+            Selection { prefix: folder.to_string(), limit: PAGE_ITEMS_MAX, ..Selection::default() };
+        loop {
+            let Page { items, next } = self.list(selection.clone()).await?;
+            for path in items.into_keys() {
+                self.delete_file(&path).await?;
+            }
+            if next.is_none() {
+                return Ok(());
+            }
+            selection.after = next;
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! When each sync client was last heard from, and the problem of one that has gone silent.
+
+use super::{
+    folders::{Camera, Memory},
+    sealed,
+};
+use crate::{Capsules, Change, access::may, path::RESERVED};
+use althing_context::{Problem, records::Record};
+use althing_operations::{Context, text::shell_word};
+use althing_protocol::{PublicKey, Result, TOKEN_ROLE};
+use althing_realm::{Freshness, kv, now_us};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{ops::Deref, sync::Arc};
+
+pub(crate) const PROBLEMS: &str = "phone-silent-*";
+const HOUR_US: u64 = 3_600_000_000;
+/// A check-in is a log entry, so requests that change nothing renew it only this often.
+const RENEWAL_US: u64 = HOUR_US;
+const SILENT_DAYS_MAX: u64 = 7;
+
+/// A request's caller as a sync client.
+#[derive(Clone)]
+pub struct SyncClient {
+    context: Context,
+    device: Option<String>,
+}
+
+impl SyncClient {
+    /// `device` tells a person's phones apart, since they all act with that person's key.
+    pub fn new(context: &Context, device: Option<&str>) -> Self {
+        Self { context: context.clone(), device: device.map(str::to_owned) }
+    }
+
+    pub(super) fn identity(&self) -> Identity {
+        Identity::of(self.caller.key, self.device.as_deref())
+    }
+
+    fn name(&self) -> String {
+        let caller = self.caller.name.strip_prefix(TOKEN_ROLE).unwrap_or(&self.caller.name);
+        self.device.as_ref().map_or_else(|| caller.into(), |device| format!("{caller}/{device}"))
+    }
+}
+
+impl Deref for SyncClient {
+    type Target = Context;
+
+    fn deref(&self) -> &Context {
+        &self.context
+    }
+}
+
+/// Identifies a sync client. A new password for the same device keeps it.
+pub(super) struct Identity(String);
+
+impl Identity {
+    fn of(key: PublicKey, device: Option<&str>) -> Self {
+        Self(format!("{key} {}", device.unwrap_or_default()))
+    }
+}
+
+/// A phone or another sync client of a camera folder.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct CameraClient {
+    /// `PERSON/DEVICE` for a phone, or the name of an S3 token.
+    pub device: String,
+    /// When it last connected, to within an hour, in microseconds since the Unix epoch.
+    pub seen_us: u64,
+    /// Whether its silence is no problem. This ends when it connects again.
+    pub dismissed: bool,
+}
+
+impl Record for CameraClient {
+    const NOUN: &str = "client of a camera folder";
+    const VERSION: u32 = 1;
+}
+
+impl CameraClient {
+    /// Everybody sees the same problems, so this names neither a file nor the folder.
+    fn problem(&self, id: &str, now_us: u64) -> Option<Problem> {
+        let days = now_us.saturating_sub(self.seen_us) / (24 * HOUR_US);
+        if self.dismissed || days < SILENT_DAYS_MAX {
+            return None;
+        }
+        let problem = Problem::new(
+            PROBLEMS.replace('*', id),
+            format!("The phone {} has stopped sending photos", self.device),
+            format!("It has not connected for {days} days, so newer photos have no backup here."),
+            "Open its backup app while it is at home. If the phone is away or no longer used, dismiss this.",
+        );
+        let command = format!("althing camera dismiss {}", shell_word(&self.device));
+        Some(problem.since(self.seen_us).command(command))
+    }
+}
+
+impl Camera {
+    fn clients_prefix(&self) -> String {
+        format!("{}clients/", self.base())
+    }
+}
+
+impl Memory<'_> {
+    pub(super) fn client_id(&self, camera: &Camera, client: &Identity) -> String {
+        sealed::segment(&self.keys, &format!("{} {}", camera.id, client.0))
+    }
+
+    pub(super) fn client_key(&self, camera: &Camera, client: &Identity) -> String {
+        camera.clients_prefix() + &self.client_id(camera, client)
+    }
+
+    pub(super) fn client(
+        &self,
+        camera: &Camera,
+        client: &Identity,
+    ) -> Result<Option<CameraClient>> {
+        sealed::get(self.view, &self.keys, &self.client_key(camera, client))
+    }
+
+    /// The clients of `camera`, each with its id.
+    pub(super) fn clients(&self, camera: &Camera) -> Result<Vec<(String, CameraClient)>> {
+        let prefix = camera.clients_prefix();
+        let mut clients = Vec::new();
+        for (id, stored) in kv::below(self.view, &prefix)? {
+            let key = format!("{prefix}{id}");
+            let client = sealed::open::<CameraClient>(&self.keys, key.as_bytes(), &stored.value)?;
+            clients.extend(client.map(|client| (id, client)));
+        }
+        Ok(clients)
+    }
+
+    pub(super) fn check_in(&self, camera: &Camera, client: &SyncClient) -> Result<Change> {
+        let device = client.name();
+        let record = CameraClient { device, seen_us: now_us(), dismissed: false };
+        sealed::put(&self.keys, &self.client_key(camera, &client.identity()), &record)
+    }
+}
+
+impl Capsules {
+    /// Notes that the caller, a phone, has connected. That makes it a sync client of the camera folder `folder`.
+    pub async fn check_in_phone(self: &Arc<Self>, client: &SyncClient, folder: &str) {
+        self.write_check_ins(client, folder, true).await;
+    }
+
+    /// Renews the caller's check-ins in the camera folders that `prefix` reaches.
+    pub(super) async fn renew_check_in(self: &Arc<Self>, client: &SyncClient, prefix: &str) {
+        self.write_check_ins(client, prefix, false).await;
+    }
+
+    async fn write_check_ins(self: &Arc<Self>, client: &SyncClient, prefix: &str, enrols: bool) {
+        let client = client.clone();
+        let prefix = prefix.to_owned();
+        let change = self.recall(Freshness::Local, move |memory| {
+            let own = memory.cameras.of(&prefix).filter(|_| enrols);
+            let mut change = Change::default();
+            for camera in memory.cameras.folders.iter().filter(|it| it.overlaps(&prefix)) {
+                let is_due = match memory.client(camera, &client.identity())? {
+                    Some(it) => it.dismissed || now_us().abs_diff(it.seen_us) > RENEWAL_US,
+                    None => own.is_some_and(|own| own.id == camera.id),
+                };
+                if is_due {
+                    change = change.and(memory.check_in(camera, &client)?);
+                }
+            }
+            Ok(change)
+        });
+        let written = async { self.commit_as_node(change.await?).await };
+        // Reading must work on a full disk too.
+        if let Err(error) = written.await {
+            tracing::debug!(%error, "a phone's check-in was not recorded");
+        }
+    }
+
+    /// Forgets a phone whose password has ended. The folders still remember what it sent.
+    pub async fn forget_camera_client(
+        self: &Arc<Self>,
+        person: PublicKey,
+        device: &str,
+    ) -> Result<()> {
+        let client = Identity::of(person, Some(device));
+        if !self.has_cameras(Freshness::Linearizable).await? {
+            return Ok(());
+        }
+        let prefixes = self.recall(Freshness::Local, move |memory| {
+            let of = |it| [memory.client_key(it, &client), memory.names_prefix(it, &client)];
+            Ok(memory.cameras.folders.iter().flat_map(of).collect::<Vec<_>>())
+        });
+        for prefix in prefixes.await? {
+            self.delete_records(&prefix).await?;
+        }
+        Ok(())
+    }
+
+    /// Dismisses `device` in the folders that the caller may write, or in all for an owner. Returns whether it exists.
+    pub(crate) async fn dismiss_camera_client(
+        self: &Arc<Self>,
+        context: &Context,
+        device: String,
+    ) -> Result<bool> {
+        if !self.has_cameras(Freshness::Linearizable).await? {
+            return Ok(false);
+        }
+        let context = context.clone();
+        let change = self.recall(Freshness::Local, move |memory| {
+            let mut change = Change::default();
+            for camera in &memory.cameras.folders {
+                if !may(&context, "put", &camera.folder) && !may(&context, "put", RESERVED) {
+                    continue;
+                }
+                for (id, client) in memory.clients(camera)? {
+                    if client.device == device {
+                        let key = camera.clients_prefix() + &id;
+                        let client = CameraClient { dismissed: true, ..client };
+                        change = change.and(sealed::put(&memory.keys, &key, &client)?);
+                    }
+                }
+            }
+            Ok(change)
+        });
+        let change = change.await?;
+        let exists = !change.is_empty();
+        self.commit_as_node(change).await.map(|()| exists)
+    }
+
+    /// Reads only a few small keys, so it needs no blocking thread.
+    pub(crate) fn silent_phones(&self, now_us: u64) -> Result<Vec<Problem>> {
+        let view = &self.realm.local_view();
+        let mut problems = Vec::new();
+        // A node that lacks the realm keys reports that instead.
+        let Ok(Some(keys)) = self.keyring.get(view) else { return Ok(problems) };
+        let memory = Memory { capsules: self, view, keys, cameras: self.cameras(view)? };
+        for camera in &memory.cameras.folders {
+            let clients = memory.clients(camera)?;
+            problems.extend(clients.iter().filter_map(|(id, client)| client.problem(id, now_us)));
+        }
+        Ok(problems)
+    }
+}

@@ -1,0 +1,206 @@
+//! Receipts by content, which decide whether an upload is new.
+
+use super::{
+    folders::{Camera, Cameras, Memory},
+    sealed,
+};
+use crate::{
+    Change, FilePath, Rule,
+    access::{GET_RAW, may},
+    keys::Keys,
+    path,
+    record::Record,
+};
+use althing_context::records;
+use althing_media_kinds::{MediaKind, is_clutter, litter::Litter};
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use althing_realm::{View, kv};
+use althing_transforms::Trigger;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The highest number that is tried for a taken name. Some apps call every photo `image.jpg`, so a hash comes next.
+const NUMBER_MAX: usize = 100;
+const TEMPORARY_ENDINGS: [&str; 6] =
+    [".filepart", ".part", ".partial", ".tacitpart", ".temp", ".upload"];
+
+/// Why a camera folder did not store an upload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum LeftOut {
+    /// The folder has this file already.
+    Present,
+    /// The folder had this file, and somebody has moved, hidden or deleted it. The realm may have no copy.
+    Removed,
+}
+
+/// Whether `path` names litter or an unfinished upload. A camera folder neither remembers nor protects those.
+pub fn is_transient(path: &str) -> bool {
+    let name = path::name(path).to_lowercase();
+    name.starts_with('.')
+        || is_clutter(path)
+        || Litter::of(path).is_some()
+        || TEMPORARY_ENDINGS.iter().any(|ending| name.ends_with(ending))
+}
+
+pub(super) fn is_memorable(path: &str, record: &Record) -> bool {
+    record.size() > 0 && !is_transient(path)
+}
+
+/// The hash of the bytes that the client has, which a policy may have rewritten.
+pub(super) fn sent_hash(record: &Record) -> &str {
+    record.details.sent.as_ref().map_or(&record.details.hash, |(hash, _)| hash)
+}
+
+#[derive(Serialize, Deserialize)]
+struct ContentReceipt {
+    /// Where the file was stored.
+    path: String,
+}
+
+impl records::Record for ContentReceipt {
+    const NOUN: &str = "receipt of a camera folder";
+    const VERSION: u32 = 1;
+}
+
+impl Camera {
+    fn content_key(&self, keys: &Keys, hash: &str, path: Option<&str>) -> String {
+        let identity = format!("{} {hash} {}", self.id, path.unwrap_or_default());
+        format!("{}contents/{}", self.base(), sealed::segment(keys, &identity))
+    }
+}
+
+impl Cameras {
+    /// Phones rename photos, so any name counts for those. Other files, like two photos' equal sidecars, are known by
+    /// their path too.
+    fn receipt_key(&self, keys: &Keys, path: &str, record: &Record) -> Option<String> {
+        let camera = self.of(path).filter(|_| is_memorable(path, record))?;
+        let is_media = MediaKind::of(path, &record.details.content_type).is_some();
+        Some(camera.content_key(keys, sent_hash(record), (!is_media).then_some(path)))
+    }
+
+    /// Builds the receipt for a file that is or was at `path`, if it needs one and has none. Blocks.
+    pub(crate) fn adopt(
+        &self,
+        view: &View,
+        keys: &Keys,
+        path: &str,
+        record: &Record,
+    ) -> Result<Change> {
+        match self.receipt_key(keys, path, record) {
+            Some(key) if kv::revision(view, &key)? == 0 => {
+                sealed::put(keys, &key, &ContentReceipt { path: path.into() })
+            }
+            _ => Ok(Change::default()),
+        }
+    }
+}
+
+/// What becomes of a file that arrives in a camera folder.
+pub(super) enum Verdict {
+    Store(Slot),
+    /// The same content is at this path.
+    Present(String),
+    Removed,
+}
+
+/// A path that can be written without losing a file, as long as it has this revision.
+pub(super) struct Slot {
+    pub(super) path: String,
+    pub(super) revision: u64,
+}
+
+impl Verdict {
+    /// Where the content is afterwards.
+    pub(super) fn path(&self) -> Option<&str> {
+        match self {
+            Self::Store(Slot { path, .. }) | Self::Present(path) => Some(path),
+            Self::Removed => None,
+        }
+    }
+
+    pub(super) fn left_out(&self) -> Option<LeftOut> {
+        match self {
+            Self::Store(_) => None,
+            Self::Present(_) => Some(LeftOut::Present),
+            Self::Removed => Some(LeftOut::Removed),
+        }
+    }
+}
+
+impl Memory<'_> {
+    /// Builds the receipt for a file that was sent to `wanted`. Commit it only after the file.
+    pub(super) fn content_receipt(
+        &self,
+        wanted: &str,
+        record: &Record,
+        verdict: &Verdict,
+    ) -> Result<Change> {
+        match (verdict, self.cameras.receipt_key(&self.keys, wanted, record)) {
+            (Verdict::Store(slot), Some(key)) => {
+                sealed::put(&self.keys, &key, &ContentReceipt { path: slot.path.clone() })
+            }
+            _ => Ok(Change::default()),
+        }
+    }
+
+    /// Whether the caller may learn which content was at `path`. That would confirm a guess about a redacted file.
+    pub(super) fn may_know(&self, context: &Context, path: &str) -> Result<bool> {
+        let is_redacted = Rule::of(self.view, path)?.has(Trigger::OnRead);
+        Ok(may(context, "get", path) && (!is_redacted || may(context, GET_RAW, path)))
+    }
+
+    /// Decides about the content `hash`, sent to `wanted`.
+    pub(super) fn judge(&self, context: &Context, wanted: &str, hash: &str) -> Result<Verdict> {
+        let slot = self.slot(wanted, hash)?;
+        if !is_transient(wanted) && self.holds(&slot.path, hash)? {
+            return Ok(Verdict::Present(slot.path));
+        }
+        for earlier in self.earlier_paths(wanted, hash)? {
+            // What arrived in somebody else's private subfolder is none of the caller's business.
+            if may(context, "get", &earlier) || !may(context, "get", wanted) {
+                let is_present = self.holds(&earlier, hash)?;
+                return Ok(if is_present { Verdict::Present(earlier) } else { Verdict::Removed });
+            }
+        }
+        Ok(Verdict::Store(slot))
+    }
+
+    /// Where the folder has stored this content. A surrounding camera folder may have received it on its behalf.
+    fn earlier_paths(&self, wanted: &str, hash: &str) -> Result<Vec<String>> {
+        let mut paths = Vec::new();
+        let Some(innermost) = self.cameras.of(wanted) else { return Ok(paths) };
+        for camera in self.cameras.folders.iter().rev().filter(|it| it.contains(wanted)) {
+            for path in [None, Some(wanted)] {
+                let key = camera.content_key(&self.keys, hash, path);
+                let receipt = sealed::get::<ContentReceipt>(self.view, &self.keys, &key)?;
+                paths.extend(receipt.map(|it| it.path).filter(|it| innermost.contains(it)));
+            }
+        }
+        Ok(paths)
+    }
+
+    pub(super) fn holds(&self, path: &str, hash: &str) -> Result<bool> {
+        Ok(self.capsules.find(self.view, path)?.is_some_and(|file| file.is_upload_of(hash)))
+    }
+
+    /// Returns `wanted`, or a name beside it if a different file is there.
+    pub(super) fn slot(&self, wanted: &str, hash: &str) -> Result<Slot> {
+        let wanted = FilePath::parse(wanted)?;
+        let (stem, extension) = wanted.split_extension();
+        let marks = (2..=NUMBER_MAX).map(|it| it.to_string()).chain([format!("{hash:.16}")]);
+        let beside = marks.map(|mark| format!("{stem} ({mark}){extension}"));
+        for path in std::iter::once(wanted.to_string()).chain(beside) {
+            let revision = kv::revision(self.view, &path)?;
+            let is_free = match self.capsules.find(self.view, &path)? {
+                Some(file) => file.is_upload_of(hash) || !is_memorable(&path, &file.record),
+                None => revision == 0,
+            };
+            if is_free {
+                return Ok(Slot { path, revision });
+            }
+        }
+        Err(Error::conflict(format!("{wanted} is taken, also with numbers; choose another name")))
+    }
+}

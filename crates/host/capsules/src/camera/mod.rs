@@ -1,0 +1,42 @@
+//! Camera folders, which remember what they have received, so that a phone's backup does not undo tidying.
+//!
+//! ```text
+//!   folders    which paths belong to a camera folder      manage     adds and removes one
+//!   contents   receipts by content, for everybody         deliver    decides and commits an upload
+//!   names      receipts by name, for one sync client      sync       that client's stats, renames and deletes
+//!   clients    check-ins, and phones that went silent     listing    its listings
+//! ```
+//!
+//! `docs/internals/capsules.md` explains the design.
+
+mod clients;
+mod contents;
+mod deliver;
+mod folders;
+mod listing;
+mod manage;
+mod names;
+mod sealed;
+mod sync;
+
+pub(crate) use clients::PROBLEMS;
+pub use clients::{CameraClient, SyncClient};
+pub use contents::{LeftOut, is_transient};
+pub use deliver::{Delivered, Delivery, Sender};
+pub(crate) use folders::Cameras;
+pub use listing::{Listed, Receipts, SyncPage};
+pub use manage::CameraFolder;
+pub use sync::{Seen, Sent};
+
+use crate::moves::RecentDestinations;
+use parking_lot::Mutex;
+use std::sync::Arc;
+
+/// What a node keeps in memory about camera folders.
+#[derive(Default)]
+pub(crate) struct CameraState {
+    folders: Mutex<Arc<Cameras>>,
+    names: listing::NameCache,
+    /// By the source's path. S3 moves a file by a copy and a delete.
+    copied: RecentDestinations,
+}

@@ -74,7 +74,7 @@ pub(crate) async fn list(
         let mut pending = 0;
         for (clearance, found) in listing.capsules.into_cleared() {
             let item = MediaItem::of(view, &context, &found)?;
-            let item = item.filter(|item| !is_clutter(&folder, &item.capsule.path));
+            let item = item.filter(|_| !is_clutter(&folder, &found));
             pending += u64::from(item.as_ref().is_some_and(|item| item.pending));
             match item {
                 Some(item) if is_wanted(&item) => items.push(clearance, item),

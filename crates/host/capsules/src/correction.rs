@@ -125,7 +125,7 @@ impl Capsules {
 }
 
 /// Only pictures and videos have corrections, so other writes skip the lookups.
-fn is_media(path: &str, details: &Details) -> bool {
+pub(crate) fn is_media(path: &str, details: &Details) -> bool {
     MediaKind::of(path, &details.content_type).is_some()
 }
 
@@ -137,7 +137,7 @@ fn set(details: &mut Details, correction: Option<String>) {
 }
 
 /// Rewrites the up-to-date attached keys, since a sidecar with a lower revision than its file counts as stale.
-fn touch_attached(view: &View, found: &Found) -> Result<Change> {
+pub(crate) fn touch_attached(view: &View, found: &Found) -> Result<Change> {
     let mut change = Change::default();
     for name in attached::names(view, &found.path, found.revision)? {
         let key = attached::key(&found.path, &name);

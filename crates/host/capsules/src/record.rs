@@ -7,7 +7,7 @@ use crate::{
     json,
     keys::Keys,
     placement::Placed,
-    trash::{self, Origin, VersionId},
+    trash::{self, Disposable, Origin, VersionId},
 };
 use althing_protocol::{
     Result,
@@ -51,6 +51,9 @@ pub(crate) struct Details {
     /// The UUIDs that the file had before policies rewrote it, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) earlier_ids: Vec<Uuid>,
+    /// Set if the file may skip the trash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) disposable: Option<Disposable>,
     /// Present while the capsule is in the trash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) origin: Option<Origin>,

@@ -1,5 +1,7 @@
 //! The one table of photo and video formats. The timeline, shared links and the page all use it.
 
+pub mod litter;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -78,7 +80,7 @@ pub fn is_clutter(path: &str) -> bool {
     const PREFIXES: [&str; 3] = [".pending-", ".trash-", ".trashed-"];
     path.to_ascii_lowercase().split('/').any(|name| {
         FOLDERS.contains(&name) || PREFIXES.iter().any(|prefix| name.starts_with(prefix))
-    })
+    }) || litter::is_temporary(path)
 }
 
 /// On memory cards and network shares, macOS keeps the attributes of `a.jpg` in a file called `._a.jpg`.

@@ -86,12 +86,16 @@ impl Head {
             })?;
             return Ok((head, revision));
         }
-        // All nodes derive the same id, so `kv put` and `capsule put` need not write one.
+        Ok((Self::derived(capsules, path, created), revision))
+    }
+
+    /// All nodes derive the same id, so `kv put` and `capsule put` need not write one.
+    fn derived(capsules: &Capsules, path: &str, created: u64) -> Self {
         let hash = Hash::of(
             &[&capsules.realm().id().0[..], &created.to_le_bytes(), path.as_bytes()].concat(),
         );
         let id = uuid::Builder::from_custom_bytes(std::array::from_fn(|at| hash.0[at])).into_uuid();
-        Ok((Self { id, ..Self::default() }, revision))
+        Self { id, ..Self::default() }
     }
 
     /// Builds a change that stores this header for `path`.
@@ -182,6 +186,11 @@ impl Loaded {
 }
 
 impl Tree {
+    /// The change that gives `path` the UUID of the file that was created there at the log index `created`.
+    pub async fn keep_derived_id(&self, path: &str, created: u64) -> Result<Change> {
+        Head::derived(&self.capsules, path, created).write(&self.capsules, path).await
+    }
+
     /// The metadata of the entry at `path`. No grant is checked. Blocks.
     pub fn metadata(&self, view: &View, path: &str) -> Result<Metadata> {
         let Some(content) = kv::get(view, path)? else { return Ok(Metadata::new()) };

@@ -184,7 +184,7 @@ impl Index {
             let mut entries = Entries::from_iter(folders);
             for found in &listing.capsules {
                 let file = MediaFile::of(view, &context, found)?;
-                if let Some(file) = file.filter(|file| !is_clutter(&scope.folder, &file.path)) {
+                if let Some(file) = file.filter(|_| !is_clutter(&scope.folder, found)) {
                     entries.insert(Arc::clone(&file.path), Entry::Media(Arc::new(file)));
                 } else if !scope.is_recursive {
                     entries.insert(found.show(&context).path.into(), Entry::OtherFile);

@@ -7,10 +7,11 @@ use super::{
     adopt::guest_grants,
     item::{Identity, Item},
     links::State,
+    moves::Move,
     record::Edit,
 };
 use crate::{
-    Capsules, Change, FolderPath, Rule,
+    Capsules, Change, Rule,
     access::{SEAL, may},
     limits::{IDLE_MAX, LINK_BYTES_MAX},
     mount, path,
@@ -24,49 +25,6 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
-
-/// A move that a change performs, or performs a part of.
-#[derive(Clone)]
-pub(crate) enum Move {
-    File { from: String, to: String },
-    Folder { from: FolderPath, to: FolderPath },
-}
-
-impl Move {
-    fn source(&self) -> &str {
-        match self {
-            Self::File { from, .. } => from,
-            Self::Folder { from, .. } => from,
-        }
-    }
-
-    fn destination(&self, item: &Item) -> Option<String> {
-        match self {
-            Self::File { from, to } => {
-                let stays_a_file = !item.is_folder() && !to.ends_with('/');
-                (stays_a_file && *from == item.path).then(|| to.clone())
-            }
-            Self::Folder { from, to } => {
-                let path = format!("{to}{}", item.path.strip_prefix(&**from)?);
-                (item.is_folder() && path != "/").then_some(path)
-            }
-        }
-    }
-}
-
-impl Change {
-    /// Declares that this change moves a file, so that its links follow.
-    pub fn moving_file(mut self, from: &str, to: &str) -> Self {
-        self.moves.push(Move::File { from: from.to_owned(), to: to.to_owned() });
-        self
-    }
-
-    /// Declares that this change is part of a folder's move. Links follow only into folders that have no files.
-    pub fn moving_folder(mut self, from: &str, to: &str) -> Self {
-        self.moves.push(Move::Folder { from: FolderPath::new(from), to: FolderPath::new(to) });
-        self
-    }
-}
 
 /// What a change is about to do to files.
 #[derive(Default)]
@@ -182,6 +140,9 @@ impl State<'_> {
         let mut arriving = Vec::new();
         for item in std::mem::take(&mut link.items) {
             let Some(witness) = self.witness(&item)? else {
+                if plan.moves.iter().any(|it| it.brings_back(&item)) {
+                    arriving.extend(self.arrival(&item, item.path.clone(), plan)?);
+                }
                 awaited.extend(self.is_awaited(&item).then_some(item));
                 continue;
             };
@@ -207,7 +168,7 @@ impl State<'_> {
             {
                 arriving.extend(self.arrival(&item, item.path.clone(), plan)?);
             }
-            for to in plan.moves.iter().filter_map(|it| it.destination(&item)) {
+            for to in plan.moves.iter().filter_map(|it| it.destination(&item, self.terms(key))) {
                 if self.may_follow(&item, &to)? {
                     arriving.extend(self.arrival(&item, to, plan)?);
                 }

@@ -6,6 +6,7 @@
 //!   manage     creates, lists and revokes links            link       the stored grants of a guest token
 //!   adopt      treats such a token as a link               rights     evaluates a guest's grants
 //!   blanking   strips location metadata on read             mounted    identifies a folder in a mount
+//!   moves      the moves and saves that links follow
 //! ```
 //!
 //! A guest's grants are a function of the state. A write that bypasses `follow`, on an older node for example, can
@@ -21,14 +22,15 @@ mod link;
 mod links;
 pub(crate) mod manage;
 mod mounted;
+mod moves;
 mod record;
 mod rights;
 
 pub(crate) use blanking::{Scans, hides_metadata};
-pub(crate) use follow::Move;
 pub use link::{Link, Positions};
 pub(crate) use links::Links;
 pub use links::common_folder;
+pub(crate) use moves::Move;
 pub(crate) use rights::Rights;
 
 /// The method of `sys` that lets a member share files by a link. `*` does not include it.

@@ -1,0 +1,126 @@
+//! Writes files so that a saved document keeps its entry, its links and its history.
+//!
+//! Programs save in four ways, and each is reduced to the one before it:
+//!
+//! ```text
+//!   put over the document                     replaces only the content
+//!   move a temporary file over it             is a put of that file
+//!   delete it, then move a temporary file     first brings the document back from the trash
+//!   move it aside, then the same              the first move is a copy and a deletion
+//! ```
+//!
+//! Each step decides from the files and the trash alone, so the steps may reach different members. All paths must be in
+//! their stored spelling.
+
+use crate::drive::Drive;
+use althing_capsules::{
+    Attributes, Received,
+    camera::Delivery,
+    moves::{MoveInput, Route},
+    saves::{Evidence, Successor},
+};
+use althing_media_kinds::litter::{is_backup_of, is_draft_of};
+use althing_protocol::Result;
+use althing_realm::Freshness;
+use http::{HeaderMap, header};
+use std::sync::Arc;
+
+/// What the headers of a put say about its content. It counts only if their conditions hold.
+pub(crate) fn evidence(headers: &HeaderMap) -> Option<Evidence> {
+    let text = |name: &str| headers.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default();
+    let agent = text(header::USER_AGENT.as_str());
+    let is_office = ["Microsoft Office", "LibreOffice"].iter().any(|it| agent.starts_with(it));
+    let has_lock = text("if").contains("<opaquelocktoken:");
+    let names_version = text(header::IF_MATCH.as_str()).contains('"');
+    if names_version || (has_lock && is_office) {
+        return Some(Evidence::Edited);
+    }
+    has_lock.then_some(Evidence::Locked)
+}
+
+/// A put whose body has arrived.
+pub(crate) struct Put<'a> {
+    pub(crate) path: &'a str,
+    pub(crate) received: &'a Received,
+    pub(crate) attributes: Attributes,
+    /// The revision that the path must have, where 0 means that it is vacant.
+    pub(crate) revision: Option<u64>,
+    pub(crate) evidence: Option<Evidence>,
+}
+
+/// Commits a put, and returns its log index, unless a camera folder has this file already.
+pub(crate) async fn put(drive: &Drive, put: Put<'_>) -> Result<Option<u64>> {
+    let Drive { capsules, context, .. } = drive;
+    let Put { path, received, attributes, mut revision, mut evidence } = put;
+    let mut change = capsules.seal(context, received, attributes).await?.noting_litter(received)?;
+    if revision.unwrap_or(0) == 0
+        && let Some(index) = bring_back(drive, path, Successor::Put).await?
+    {
+        revision = Some(index);
+        evidence = Some(Evidence::Edited);
+    }
+    if let Some(evidence) = evidence {
+        change = capsules.as_save(context, change, path, evidence).await?;
+    }
+    let delivery = Delivery { if_revision: revision, ..Delivery::default() };
+    Ok(capsules.deliver(context, change, delivery).await?.require_stored(path)?.index)
+}
+
+/// Moves a file. The file at `to` must not have been deleted to make room.
+pub(crate) async fn move_file(drive: &Drive, from: &str, to: &str, replace: bool) -> Result<()> {
+    let Drive { capsules, tree, context } = drive;
+    let route = Route { from: from.to_owned(), to: to.to_owned() };
+    if is_backup_of(to, from) && capsules.set_aside(context, &route, replace).await? {
+        return Ok(());
+    }
+    if is_draft_of(from, to) && !capsules.changes_privacy(&route)? {
+        return publish(drive, &route, replace).await;
+    }
+    let input = MoveInput { from: route.from, to: route.to, replace, ..MoveInput::default() };
+    Arc::clone(tree).move_files(context.clone(), input).await.map(drop)
+}
+
+/// Gives a temporary file its document's name. If the document exists, only its content changes.
+async fn publish(drive: &Drive, route: &Route, replace: bool) -> Result<()> {
+    let Drive { capsules, tree, context } = drive;
+    let Route { from, to } = route;
+    let removal = capsules.remove(context, from).await?;
+    let returned = bring_back(drive, to, Successor::Draft(from.clone())).await?;
+    let path = to.clone();
+    let present = capsules.inspect(Freshness::Local, move |it, view| it.find(view, &path)).await?;
+    let change = if returned.is_some() || (replace && present.is_some()) {
+        let copy = capsules.copy(context, from, to, None).await?;
+        let save = capsules.as_save(context, copy, to, Evidence::Edited).await?;
+        save.and(removal).moving_file(from, to).expect(to, returned)
+    } else {
+        let renamed = capsules.rename(context, from, to).await?;
+        renamed.and(tree.keep_id(route.clone()).await?).expect(to, Some(0))
+    };
+    capsules.commit(context, change.retyped(route)?).await.map(drop)
+}
+
+/// Deletes a file. Its record tells the trash whether it is litter.
+pub(crate) async fn delete_file(drive: &Drive, path: &str, revision: Option<u64>) -> Result<()> {
+    let Drive { capsules, context, .. } = drive;
+    let mut change = capsules.remove(context, path).await?.expect(path, revision);
+    let moving = capsules.move_ended_by_delete(context, path).await?;
+    if let Some(file) = &moving {
+        change = file.with_companions(change).await?.change;
+    }
+    capsules.commit(context, change).await.map(drop)
+}
+
+/// Restores the document that was removed from `path` to make room for `successor`, and returns its revision.
+///
+/// This is a transaction of its own, because its sidecars must be older than the new content to count as stale.
+async fn bring_back(drive: &Drive, path: &str, successor: Successor) -> Result<Option<u64>> {
+    let Drive { capsules, tree, context } = drive;
+    let Some(document) = capsules.displaced(context, path, successor).await? else {
+        return Ok(None);
+    };
+    let mut change = document.restoration;
+    if let Some(created) = document.id_derived_from {
+        change = change.and(tree.keep_derived_id(path, created).await?);
+    }
+    capsules.commit(context, change).await.map(Some)
+}

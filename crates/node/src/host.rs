@@ -45,7 +45,7 @@ pub(crate) struct Host {
     pub(crate) realm: Arc<Realm>,
     pub(crate) registry: Registry,
     pub(crate) callers: Arc<Callers>,
-    visitors: Visitors,
+    pub(crate) visitors: Visitors,
     /// The node's own key.
     pub(crate) node: PublicKey,
     pub(crate) reach: Reach,

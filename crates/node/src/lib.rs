@@ -49,6 +49,7 @@ mod revocation;
 mod safeguards;
 mod salvage;
 mod server;
+mod signers;
 mod spelling;
 mod spokes;
 mod titles;

@@ -63,6 +63,17 @@ struct Keys {
     secrets: HashMap<PublicKey, SecretKey>,
 }
 
+impl Keys {
+    fn insert(&mut self, secret: SecretKey) {
+        if self.secrets.len() >= KEYS_MAX {
+            // Clear the full cache. It holds more tokens than a realm can have grants for, and active ones will be
+            // cached again.
+            *self = Self::default();
+        }
+        self.secrets.insert(secret.public(), secret);
+    }
+}
+
 impl Visitors {
     /// Returns the caller for `secret`, if its derived key is in the grant table.
     pub(crate) fn authenticate(&self, realm: &Realm, secret: &str) -> Option<Caller> {
@@ -76,15 +87,19 @@ impl Visitors {
         let grants = grants_naming(realm, &key)?;
         if let Some(secret) = fresh {
             let mut keys = self.0.lock();
-            if keys.secrets.len() >= KEYS_MAX {
-                // Clear the full cache. It holds more tokens than a realm can have grants for, and active ones will be
-                // cached again.
-                *keys = Keys::default();
-            }
+            keys.insert(secret);
             keys.by_secret.insert(hash, key);
-            keys.secrets.insert(key, secret);
         }
         Some(Caller { key, name: caller_name(&grants, &key) })
+    }
+
+    /// Caches a key that a device password has unlocked. Returns false if it is not in the grant table.
+    pub(crate) fn sign_in(&self, realm: &Realm, secret: &SecretKey) -> bool {
+        let is_valid = grants_naming(realm, &secret.public()).is_some();
+        if is_valid {
+            self.0.lock().insert(secret.clone());
+        }
+        is_valid
     }
 
     /// Returns whether `caller` has a realm-wide token that is still valid.

@@ -6,8 +6,9 @@ use std::{
     sync::Arc,
 };
 
-/// An assistant must not choose its own tools, or create URLs that give any holder access to files or apps.
-const WITHHELD: [&str; 5] = ["mcp_", "download_", "app_open", "app_sign_out", "hook_create"];
+/// An assistant must not choose its own tools, or create URLs or passwords that open files or apps to any holder.
+const WITHHELD: [&str; 6] =
+    ["mcp_", "download_", "app_open", "app_sign_out", "hook_create", "password_"];
 
 /// Maps tool names to operations.
 pub(crate) type Catalog<'a> = BTreeMap<String, &'a Descriptor>;

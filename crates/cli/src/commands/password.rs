@@ -1,0 +1,127 @@
+//! `althing password`: the passwords with which desktops and phones use WebDAV.
+
+use crate::prelude::*;
+use althing_node::api::address::{ADDRESS_SHOW, AddressShown};
+use althing_webdav::api::{
+    PASSWORD_CREATE, PASSWORD_LIST, PASSWORD_REVOKE, PasswordCreateInput, PasswordCreated,
+    PasswordRevokeInput,
+};
+
+const ONLY_HERE: &str =
+    "this address works only on the node's machine; `althing address` says how to let others in";
+
+/// Give a desktop or a phone its own WebDAV password
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+A password opens the files of the person who made it, and ends with that person's token.
+
+Examples:
+  althing password new laptop
+  althing --token-file ann.token password new phone --camera
+  althing password list
+  althing password revoke phone --person ann")]
+pub(crate) enum Command {
+    /// Make or replace the password of one of your devices; it is never shown again
+    #[command(alias = "create")]
+    New {
+        /// A name for the device, such as laptop
+        device: String,
+        /// Set up a phone, which reaches only this folder [default: /camera/PERSON/DEVICE]
+        #[arg(long, value_name = "FOLDER")]
+        camera: Option<Option<String>>,
+        /// Do not make the folder private; its default is then /photos/PERSON-DEVICE
+        #[arg(long, requires = "camera")]
+        shared: bool,
+    },
+    /// List your devices, or everybody's if you are an owner
+    #[command(visible_alias = "ls")]
+    List,
+    /// Revoke a device's password; a phone's photos stay
+    Revoke {
+        /// The device, as `althing password list` shows it
+        device: String,
+        /// Whose device it is, if not yours; for owners
+        #[arg(long)]
+        person: Option<String>,
+    },
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    match command {
+        Command::New { device, camera, shared } => {
+            let input = PasswordCreateInput {
+                device,
+                camera: camera.is_some(),
+                folder: camera.flatten(),
+                shared,
+            };
+            create(context, &input).await
+        }
+        Command::List => list(context).await,
+        Command::Revoke { device, person } => {
+            revoke(context, &PasswordRevokeInput { device, person }).await
+        }
+    }
+}
+
+async fn create(context: &Context, input: &PasswordCreateInput) -> Outcome {
+    context.refuse_key("changes of passwords")?;
+    let remote = context.remote().await?;
+    let created = remote.answer(PASSWORD_CREATE, input).await?;
+    // Not every token may ask for this, and the password must be shown regardless.
+    let address = remote.send(ADDRESS_SHOW, &Nothing {}).await.ok();
+    context.out.show(&created, || in_words(&created, address.as_ref()))?;
+    if created.is_replacement {
+        context.out.note(&format!("the earlier password of {} no longer works", input.device));
+    }
+    if created.url.starts_with("http://") {
+        context.out.note(ONLY_HERE);
+    }
+    context.out.note(&format!(
+        "the password is shown only once; to revoke it, run: althing password revoke {}",
+        input.device
+    ));
+    Ok(())
+}
+
+fn in_words(created: &PasswordCreated, address: Option<&AddressShown>) -> String {
+    let mut pairs = vec![
+        ("address", created.url.clone()),
+        ("user", created.user.clone()),
+        ("password", created.password.clone()),
+    ];
+    if let Some(folder) = &created.folder {
+        let privacy = if created.is_private { "private" } else { "not private" };
+        pairs.push(("folder", format!("{} ({privacy})", printable(folder))));
+    }
+    if let Some(AddressShown { url: Some(url), authority_sha256: Some(hash), .. }) = address {
+        pairs
+            .push(("certificate", format!("{url}/v1/authority, or `althing address certificate`")));
+        pairs.push(("its SHA-256", hash.clone()));
+    }
+    fields(&pairs)
+}
+
+async fn list(context: &Context) -> Outcome {
+    let list = context.remote().await?.answer(PASSWORD_LIST, &Nothing {}).await?;
+    context.out.show(&list, || {
+        Columns::of(list.passwords.iter())
+            .column("PERSON", |it| &it.person)
+            .column("DEVICE", |it| &it.device)
+            .column("REACHES", |it| match &it.folder {
+                Some(folder) => folder.as_str(),
+                None if it.camera => "its camera folder",
+                None => "the person's files",
+            })
+            .column("CREATED", |it| time(it.created_us))
+            .or("no device passwords; `althing password new DEVICE` makes one")
+    })
+}
+
+async fn revoke(context: &Context, input: &PasswordRevokeInput) -> Outcome {
+    context.refuse_key("changes of passwords")?;
+    let revoked = context.remote().await?.answer(PASSWORD_REVOKE, input).await?;
+    context.out.show(&revoked, || {
+        format!("the password of {}'s {} is revoked", revoked.person, revoked.device)
+    })
+}

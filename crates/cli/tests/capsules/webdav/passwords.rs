@@ -1,0 +1,146 @@
+//! Tests device passwords, and setting up a phone.
+
+use super::device::Device;
+use althing_harness::{Cluster, House, User};
+use serde_json::{Value, json};
+
+const DENIED: i32 = 4;
+
+fn household() -> House {
+    let house = House::new();
+    house.says("token new ann --role household --out ann");
+    house.says("token new ben --role household --out ben");
+    house.put("/docs/a", "shared");
+    house
+}
+
+fn device(user: &User, made: &Value) -> Device {
+    Device::signing_in(user, made["user"].as_str().unwrap(), made["password"].as_str().unwrap())
+}
+
+fn status(device: &Device, request: &str) -> u16 {
+    device.send(request, &[], "").status
+}
+
+#[track_caller]
+fn refuses(house: &House, line: &str, reason: &str) {
+    let ran = house.run(line);
+    assert!(ran.code != 0 && ran.err.contains(reason), "{line}: {ran:?}");
+}
+
+#[test]
+fn a_password_follows_the_rights_of_its_person() {
+    let mut house = household();
+    let made = house.json("--token-file ann password new laptop");
+    assert_eq!(made["url"], format!("{}/dav/", house.url));
+    house.says("realm-keys rotate");
+    house.down();
+    house.up(&[]);
+    let password = made["password"].as_str().unwrap();
+    let laptop =
+        Device::signing_in(&house.user, r"PC\Ann", &password.to_uppercase().replace('-', ""));
+    assert_eq!(laptop.does("GET /docs/a", &[], "").body, "shared");
+    assert_eq!(status(&Device::signing_in(&house.user, "ben", password), "GET /docs/a"), 401);
+    house.user.write("password", password);
+    assert_ne!(house.run("--token-file password file get /docs/a -").code, 0);
+
+    house.says("private add /docs ben");
+    assert_eq!(status(&laptop, "GET /docs/a"), 403);
+    house.says("private add /docs ann");
+    laptop.does("PUT /docs/a", &[], "Ann's");
+
+    house.says("token revoke ann");
+    house.says("token new ann --role household --out other-ann");
+    assert_eq!(status(&laptop, "GET /docs/a"), 401);
+    assert_eq!(house.json("password list")["passwords"], json!([]));
+}
+
+#[test]
+fn members_manage_only_their_own_passwords_and_guests_have_none() {
+    let house = household();
+    let laptop = device(&house.user, &house.json("--token-file ann password new laptop"));
+    assert_eq!(house.json("--token-file ben password list")["passwords"], json!([]));
+    refuses(&house, "--token-file ben password revoke laptop --person ann", "no password");
+    assert_eq!(status(&laptop, "GET /docs/a"), 200);
+    assert_eq!(house.json("password list")["passwords"][0]["person"], "ann");
+    house.says("password revoke laptop --person ann");
+    assert_eq!(status(&laptop, "GET /docs/a"), 401);
+
+    house.says("token new gran --role guest --prefix /docs --out gran");
+    house.ends("--token-file gran password new laptop", DENIED, "a guest");
+}
+
+#[test]
+fn guesses_are_slowed_but_a_stale_device_locks_nobody_out() {
+    let house = household();
+    let stale = device(&house.user, &house.json("--token-file ann password new laptop"));
+    let right = device(&house.user, &house.json("--token-file ann password new laptop"));
+    for _ in 0..20 {
+        assert_eq!(status(&stale, "GET /docs/a"), 401);
+    }
+    assert_eq!(status(&right, "GET /docs/a"), 200);
+    let guess = |number: u32| Device::signing_in(&house.user, "ann", &number.to_string());
+    assert!((0..20).any(|number| status(&guess(number), "GET /docs/a") == 429));
+    assert_eq!(status(&right, "GET /docs/a"), 200);
+}
+
+#[test]
+fn a_members_phone_gets_a_private_folder_that_outlasts_its_password() {
+    let house = household();
+    let made = house.json("--token-file ann password new phone --camera");
+    assert_eq!(made["url"], format!("{}/dav/camera/ann/phone/", house.url));
+    assert_eq!(made["is_private"], true);
+    let lost = device(&house.user, &made);
+    lost.does("PUT /camera/ann/phone/a.jpg", &[], "photo");
+    assert_eq!(status(&lost, "GET /docs/a"), 403);
+    assert_eq!(status(&lost, "PUT /camera/ann/a.jpg"), 403);
+    assert_eq!(house.run("--token-file ben file get /camera/ann/phone/a.jpg -").code, DENIED);
+    house.says("--token-file ann file mv /camera/ann/phone/a.jpg /camera/ann/sorted.jpg");
+
+    let grants = house.says("grants");
+    let phone = device(&house.user, &house.json("--token-file ann password new phone --camera"));
+    assert_eq!(house.says("grants"), grants);
+    assert_eq!(status(&lost, "GET /docs/a"), 401);
+    phone.does("PUT /camera/ann/phone/a.jpg", &[], "photo");
+    assert_ne!(house.run("--token-file ann file get /camera/ann/phone/a.jpg -").code, 0);
+
+    let clients = || house.json("--token-file ann camera list")["folders"][0]["clients"].clone();
+    assert_eq!(clients().as_array().unwrap().len(), 1);
+    house.says("--token-file ann password revoke phone");
+    assert_eq!(clients(), json!([]));
+}
+
+#[test]
+fn setting_up_a_phone_takes_nothing_from_others() {
+    let house = household();
+    house.says("token new child --role household --prefix /home/child --out child");
+    house.put("/camera/ann/from-ben.jpg", "Ben's");
+    house.says("grant ann sys/get --prefix /camera/ben/phone");
+    let grants = house.says("grants");
+    for folder in ["/docs", "/home/ben", "/camera", "/camera/ben"] {
+        let line = format!("--token-file ann password new phone --camera {folder}");
+        house.ends(&line, DENIED, "only an owner");
+    }
+    refuses(&house, "--token-file ann password new phone --camera", "was not made private");
+    refuses(&house, "--token-file ben password new phone --camera", "was not made private");
+    house.ends("--token-file child password new phone --camera", DENIED, "you may not");
+    assert_eq!(house.json("password list")["passwords"], json!([]));
+
+    let shared = house.json("--token-file ann password new phone --camera --shared");
+    assert_eq!(shared["folder"], "/photos/ann-phone");
+    assert_eq!(shared["is_private"], false);
+    assert_eq!(house.says("grants"), grants);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_owners_password_works_and_ends_on_every_member() {
+    let cluster = Cluster::of(2).await;
+    let owner = &cluster.machines[0].user;
+    let laptop = device(owner, &owner.json(&["password", "new", "laptop"]));
+    let elsewhere = laptop.at(&cluster.machines[1].user);
+    elsewhere.does("PUT /a", &[], "text");
+    assert_eq!(laptop.does("GET /a", &[], "").body, "text");
+    owner.says(&["password", "revoke", "laptop"]);
+    assert_eq!(status(&elsewhere, "GET /a"), 401);
+    assert_eq!(status(&laptop, "GET /a"), 401);
+}

@@ -1,0 +1,123 @@
+//! Device passwords.
+//!
+//! A password has no grants of its own. It unlocks a stored copy of its person's key, so its rights are that person's
+//! at every moment. The key never leaves the node, and [`Login::confine`] limits its use to files.
+
+mod credentials;
+mod guesses;
+mod login;
+mod operations;
+mod people;
+mod phone;
+mod store;
+mod sweep;
+
+pub use login::Login;
+pub use people::Signers;
+
+use althing_address::Address;
+use althing_capsules::{Capsules, FolderPath};
+use althing_context::{Feature, NodeContext, RunningNode};
+use althing_operations::{Caller, Operation};
+use althing_protocol::{Error, Result, TOKEN_ROLE};
+use credentials::Credentials;
+use guesses::Guesses;
+use http::HeaderMap;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Instant;
+use store::Store;
+
+/// Makes, checks and revokes the passwords of devices.
+pub struct Passwords {
+    node: NodeContext,
+    capsules: Arc<Capsules>,
+    address: Arc<Address>,
+    local: SocketAddr,
+    store: Store,
+    guesses: Guesses,
+    signers: OnceLock<Weak<dyn Signers>>,
+    /// Held during a change, so that a repeated request does not repeat its grants.
+    changing: tokio::sync::Mutex<()>,
+}
+
+impl Passwords {
+    /// Creates the feature. `local` is the address for clients on this machine.
+    pub fn new(
+        node: NodeContext,
+        capsules: &Arc<Capsules>,
+        address: &Arc<Address>,
+        local: SocketAddr,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            node: node.clone(),
+            capsules: Arc::clone(capsules),
+            address: Arc::clone(address),
+            local,
+            store: Store::new(node, capsules),
+            guesses: Guesses::default(),
+            signers: OnceLock::new(),
+            changing: tokio::sync::Mutex::new(()),
+        })
+    }
+
+    /// Connects the node's keys. Only the first call has an effect.
+    pub fn attach(&self, signers: Weak<dyn Signers>) {
+        self.signers.get_or_init(|| signers);
+    }
+
+    fn signers(&self) -> Result<Arc<dyn Signers>> {
+        let signers = self.signers.get().and_then(Weak::upgrade);
+        signers.ok_or_else(|| Error::unavailable("this node is starting or stopping; try again"))
+    }
+
+    /// Checks a request's Basic credentials. The read is linearizable, so no member accepts a revoked password.
+    ///
+    /// # Errors
+    /// `denied` for missing or wrong credentials; `exhausted` if `source` has tried too many.
+    pub async fn authenticate(&self, headers: &HeaderMap, source: IpAddr) -> Result<Login> {
+        let Credentials { user, password } = Credentials::of(headers).ok_or_else(refused)?;
+        let id = password.id();
+        if !self.store.is_unlocked(id) {
+            self.guesses.admit(source, id, Instant::now())?;
+        }
+        let unlocked = self.store.unlock(&password).await?.ok_or_else(refused)?;
+        self.guesses.forgive(source, id);
+        let device = &unlocked.device;
+        if user != device.person || !self.signers()?.sign_in(&unlocked.key) {
+            return Err(refused());
+        }
+        Ok(Login {
+            // `local` is named like a token too, since it has no exemptions on other members.
+            caller: Caller { key: unlocked.key.public(), name: format!("{TOKEN_ROLE}{user}") },
+            device: device.name.clone(),
+            camera: device.folder.as_deref().map(FolderPath::new),
+            id,
+            realm: Arc::clone(self.capsules.realm()),
+        })
+    }
+}
+
+fn refused() -> Error {
+    Error::denied(
+        "the user name or password is missing, wrong or revoked; make a device password on the page, or with \
+         `althing password new DEVICE`",
+    )
+}
+
+impl Feature for Passwords {
+    fn name(&self) -> &'static str {
+        "device passwords"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::all(&self)
+    }
+
+    fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
+        let node = self.node.clone();
+        node.spawn("deletes ended passwords", async move {
+            self.node.while_leader(|| sweep::run(&self)).await;
+        });
+    }
+}

@@ -1,0 +1,170 @@
+//! The operations that make, list and revoke passwords. They need no grant, because a password adds no rights.
+
+use super::Passwords;
+use super::people::{Person, is_owner, may};
+use super::phone::Setup;
+use super::store::{Device, StoredPassword};
+use crate::api::{
+    self, PasswordCreateInput, PasswordCreated, PasswordList, PasswordListed, PasswordRevokeInput,
+    PasswordRevoked,
+};
+use althing_context::records::check_name;
+use althing_operations::{
+    Context, Freshness, GrantTemplate, Nothing, Operation, RequiredGrant, with,
+};
+use althing_protocol::{Error, Result};
+use althing_realm::access::is_private;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::json;
+use std::sync::Arc;
+
+/// The limit for one person.
+const DEVICES_MAX: usize = 32;
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.');
+
+pub(super) fn all(passwords: &Arc<Passwords>) -> Vec<Operation> {
+    vec![
+        Operation::local_action(
+            api::PASSWORD_CREATE,
+            "Makes a WebDAV password for one of the caller's devices, and for a phone its camera folder.",
+            GrantTemplate::none(),
+            |input: &PasswordCreateInput| check_input(input).map(|()| None::<RequiredGrant>),
+            with(passwords, create),
+        )
+        .example(json!({"device": "laptop"})),
+        Operation::query(
+            api::PASSWORD_LIST,
+            "Lists the caller's device passwords, or everybody's for an owner, without their secrets.",
+            GrantTemplate::none(),
+            |_: &Nothing| Ok(None::<RequiredGrant>),
+            with(passwords, list),
+        ),
+        Operation::local_action(
+            api::PASSWORD_REVOKE,
+            "Revokes a device's password at every member. Only an owner may revoke another person's.",
+            GrantTemplate::none(),
+            |input: &PasswordRevokeInput| check_name("device", &input.device).map(|()| None::<RequiredGrant>),
+            with(passwords, revoke),
+        )
+        .example(json!({"device": "laptop"})),
+    ]
+}
+
+fn check_input(input: &PasswordCreateInput) -> Result<()> {
+    if !input.camera && (input.shared || input.folder.is_some()) {
+        return Err(Error::invalid(
+            "folder and shared are for a phone; set camera, or leave them out",
+        ));
+    }
+    check_name("device", &input.device)
+}
+
+async fn create(
+    passwords: Arc<Passwords>,
+    context: Context,
+    input: PasswordCreateInput,
+) -> Result<PasswordCreated> {
+    let person = Person::of(&passwords, &context.caller).await?;
+    let origin = origin(&passwords).await?;
+    let realm = passwords.capsules.realm();
+    let _changing = passwords.changing.lock().await;
+    let snapshot = passwords.store.snapshot(Freshness::Linearizable).await?;
+    let own: Vec<_> =
+        snapshot.passwords.iter().filter(|it| it.holder == context.caller.key).collect();
+    let replaced = own.iter().copied().find(|it| it.device.name == input.device);
+    if replaced.is_none() && own.len() >= DEVICES_MAX {
+        return Err(Error::exhausted(format!(
+            "{} has {DEVICES_MAX} device passwords, which is the limit; revoke one",
+            person.name
+        )));
+    }
+
+    let present = replaced.and_then(|it| it.device.folder.as_deref());
+    let folder = if input.camera || present.is_some() {
+        let setup = Setup { passwords: &passwords, context: &context, person: &person };
+        Some(setup.run(&input, present).await?)
+    } else {
+        None
+    };
+
+    let (grants, now_us) = realm.grants()?;
+    let change = snapshot.removing(replaced.as_slice());
+    let device = Device {
+        name: input.device,
+        person: person.name.clone(),
+        folder: folder.clone(),
+        created_us: now_us,
+    };
+    let password = passwords.store.add(change, device, &person.key).await?;
+    let path = utf8_percent_encode(folder.as_deref().unwrap_or_default(), ESCAPED).to_string();
+    Ok(PasswordCreated {
+        user: person.name,
+        password: password.in_groups(),
+        url: format!("{origin}/dav{path}/"),
+        is_private: folder.as_ref().is_some_and(|it| is_private(&grants, it.as_bytes(), now_us)),
+        is_replacement: replaced.is_some(),
+        folder,
+    })
+}
+
+/// Prefers the realm's address, which outlives this machine.
+async fn origin(passwords: &Passwords) -> Result<String> {
+    passwords.address.settled().await?;
+    Ok(passwords.address.url().unwrap_or_else(|| format!("http://{}", passwords.local)))
+}
+
+async fn list(passwords: Arc<Passwords>, context: Context, _: Nothing) -> Result<PasswordList> {
+    let snapshot = passwords.store.snapshot(context.read).await?;
+    let (grants, now_us) = passwords.capsules.realm().grants()?;
+    let sees_all = is_owner(&context);
+    let mut listed = Vec::new();
+    for StoredPassword { holder, device, .. } in snapshot.passwords {
+        let is_own = holder == context.caller.key;
+        if (is_own || sees_all) && grants.names(&holder, now_us) {
+            listed.push(PasswordListed {
+                person: device.person,
+                device: device.name,
+                is_own,
+                camera: device.folder.is_some(),
+                folder: device.folder.filter(|folder| may(&context, "list", folder)),
+                created_us: device.created_us,
+            });
+        }
+    }
+    listed.sort_by(|a, b| (&a.person, &a.device).cmp(&(&b.person, &b.device)));
+    Ok(PasswordList { passwords: listed })
+}
+
+async fn revoke(
+    passwords: Arc<Passwords>,
+    context: Context,
+    input: PasswordRevokeInput,
+) -> Result<PasswordRevoked> {
+    let _changing = passwords.changing.lock().await;
+    let snapshot = passwords.store.snapshot(Freshness::Linearizable).await?;
+    let manages_all = is_owner(&context);
+    let is_meant = |password: &&StoredPassword| {
+        let is_own = password.holder == context.caller.key;
+        let is_of_person = match &input.person {
+            Some(person) => password.device.person == *person && (is_own || manages_all),
+            None => is_own,
+        };
+        is_of_person && password.device.name == input.device
+    };
+    // Several can match, because every machine has a caller `local`.
+    let revoked: Vec<_> = snapshot.passwords.iter().filter(is_meant).collect();
+    let Some(first) = revoked.first() else {
+        // The input is not repeated, since it may be the password.
+        return Err(Error::not_found(
+            "you manage no password of that device and person; `althing password list` shows them",
+        ));
+    };
+    passwords.store.commit(snapshot.removing(&revoked)).await?;
+    for password in &revoked {
+        let forgotten =
+            passwords.capsules.forget_camera_client(password.holder, &input.device).await;
+        forgotten
+            .map_err(|error| error.at("the password is revoked, but its phone is still listed"))?;
+    }
+    Ok(PasswordRevoked { person: first.device.person.clone(), device: first.device.name.clone() })
+}

@@ -105,6 +105,13 @@ pub(crate) const S3_CLIENTS: Tool = Tool {
         debian::provide_programs(&programs, &["curl", "fuse3", "rclone", "restic", "s3cmd"])
     },
 };
+pub(crate) const WEBDAV_CLIENTS: Tool = Tool {
+    name: "WebDAV clients",
+    provide: || {
+        let programs = ["cadaver", "litmus", "rclone"];
+        debian::provide_programs(&programs, &programs)
+    },
+};
 
 /// Tools that could not be installed, each with instructions for fixing that.
 #[derive(Default)]

@@ -12,7 +12,7 @@ use crate::{
     guests,
     tools::{
         self, BUILDAH, CHROMIUM, DOVECOT, IP, JAVA, MICROMAMBA, MODELS, MOSQUITTO, NEXTEST, NODE,
-        PHONE, PODMAN, PROMETHEUS, PROXIES, PYTHON, S3_CLIENTS, UTILITIES, WASI,
+        PHONE, PODMAN, PROMETHEUS, PROXIES, PYTHON, S3_CLIENTS, UTILITIES, WASI, WEBDAV_CLIENTS,
     },
 };
 
@@ -32,6 +32,7 @@ pub(super) const ALL: &[&Step] = &[
     &JOBS,
     &OPERATION,
     &S3,
+    &WEBDAV,
     &BENCH,
     &GUESTS,
     &CLIENTS,
@@ -115,6 +116,14 @@ const FILES: Step = suite("slow tests: files", &[rest("capsules"), part("faults"
             "crates/cli/tests/*capsules*",
         ],
     );
+
+const WEBDAV: Step = suite(
+    "slow tests: webdav",
+    &[part("capsules", "webdav::"), part("faults", "survival::address::webdav::")],
+)
+.after(&[&BUILD_PROGRAMS])
+.needs(&[WEBDAV_CLIENTS, PHONE])
+.optional(4, &["*/webdav*", "crates/host/capsules", "docs/guides/files/drive.md"]);
 
 const EXTENSIONS: Step =
     suite("slow tests: extensions", &[part("faults", "extensions::"), part("faults", "outside::")])

@@ -71,6 +71,7 @@ const NEEDS: [Need; 5] = [
             "survival::address::empty_realm_or_old_image_at_a_member_address_is_reported_as_a_conflict",
             "survival::address::each_ca_is_trusted_only_for_its_intended_names",
             "survival::address::tokens_are_never_sent_to_another_machine_unencrypted",
+            "survival::address::webdav::rclone_finishes_although_its_host_goes_silent",
             "survival::houses::failure_prediction_is_accurate_in_random_cluster_1",
             "survival::houses::failure_prediction_is_accurate_in_random_cluster_2",
             "survival::houses::failure_prediction_is_accurate_in_random_cluster_3",

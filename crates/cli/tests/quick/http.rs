@@ -1,6 +1,6 @@
-//! Minimal HTTP and S3 requests without a third-party client.
+//! Minimal HTTP, WebDAV and S3 requests without a third-party client.
 
-use data_encoding::HEXLOWER;
+use data_encoding::{BASE64, HEXLOWER};
 use ring::{digest, hmac};
 use serde_json::Value;
 use std::{
@@ -41,6 +41,17 @@ pub(crate) fn request(
         Some(end) if answer["HTTP/1.0 ".len()] == b'2' => Ok(answer.split_off(end + 4)),
         _ => Err(String::from_utf8_lossy(&answer).into()),
     }
+}
+
+/// Returns the header that signs in with the output of `password new`.
+pub(crate) fn basic(login: &Value) -> String {
+    let [user, password] = ["user", "password"].map(|it| login[it].as_str().unwrap());
+    format!("authorization: Basic {}\r\n", BASE64.encode(format!("{user}:{password}").as_bytes()))
+}
+
+/// Returns the header that names the target of a WebDAV copy or move.
+pub(crate) fn destination(path: &str) -> String {
+    format!("destination: /dav{}\r\n", encoded(path))
 }
 
 /// Returns the signature headers for an S3 request. The query in `target` must be sorted and encoded.

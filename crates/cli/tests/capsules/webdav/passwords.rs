@@ -45,7 +45,7 @@ fn a_password_follows_the_rights_of_its_person() {
     assert_ne!(house.run("--token-file password file get /docs/a -").code, 0);
 
     house.says("private add /docs ben");
-    assert_eq!(status(&laptop, "GET /docs/a"), 403);
+    assert_eq!(status(&laptop, "GET /docs/a"), 404);
     house.says("private add /docs ann");
     laptop.does("PUT /docs/a", &[], "Ann's");
 
@@ -92,7 +92,7 @@ fn a_members_phone_gets_a_private_folder_that_outlasts_its_password() {
     assert_eq!(made["is_private"], true);
     let lost = device(&house.user, &made);
     lost.does("PUT /camera/ann/phone/a.jpg", &[], "photo");
-    assert_eq!(status(&lost, "GET /docs/a"), 403);
+    assert_eq!(status(&lost, "GET /docs/a"), 404);
     assert_eq!(status(&lost, "PUT /camera/ann/a.jpg"), 403);
     assert_eq!(house.run("--token-file ben file get /camera/ann/phone/a.jpg -").code, DENIED);
     house.says("--token-file ann file mv /camera/ann/phone/a.jpg /camera/ann/sorted.jpg");

@@ -2,6 +2,7 @@
 //! and a resolver.
 
 mod networks;
+mod webdav;
 
 use althing_harness::{Network, User, network::address, until};
 use serde_json::Value;

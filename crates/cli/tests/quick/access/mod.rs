@@ -15,7 +15,7 @@ mod steps;
 mod summaries;
 mod trash;
 
-use crate::http::{request, signed, signed_copy};
+use crate::http::{basic, destination, request, signed, signed_copy};
 use althing_harness::{Ran, Running, User, until};
 use serde_json::{Value, json};
 use std::fs;
@@ -98,6 +98,20 @@ impl Home {
         let headers = signed_copy(credentials, self.host("s3"), "PUT", to, Some(from));
         request(self.host("s3"), &format!("PUT {to}"), &headers, b"").unwrap();
         self.s3(credentials, &format!("DELETE {from}"), "").unwrap();
+    }
+
+    /// Makes a device password for a token, and adds it to the token's `credentials` as `login`.
+    fn add_password(&self, credentials: &mut Value) -> Result<(), String> {
+        let line = "POST /v1/call/action:password.create.v1";
+        let headers = bearer(credentials["secret_key"].as_str().unwrap());
+        let answer = request(self.host("address"), line, &headers, br#"{"device": "desktop"}"#)?;
+        credentials["login"] = serde_json::from_slice(&answer).unwrap();
+        Ok(())
+    }
+
+    fn move_by_webdav(&self, credentials: &Value, from: &str, to: &str) {
+        let headers = [basic(&credentials["login"]), destination(to)].concat();
+        request(self.host("address"), &format!("MOVE /dav{from}"), &headers, b"").unwrap();
     }
 
     /// The paths of the versions that a token sees in the trash.

@@ -1,9 +1,9 @@
 //! Calls every operation and route with one token, deriving the list and the inputs from the node's API descriptions.
 
 use super::bearer;
-use crate::http::{send, signed};
+use crate::http::{basic, send, signed};
 use althing_capsules::path::decomposed;
-use althing_harness::User;
+use althing_harness::{User, until};
 use althing_testing::PATIENCE;
 use data_encoding::BASE64_NOPAD;
 use image::{ImageFormat, Rgb, RgbImage};
@@ -104,6 +104,9 @@ impl Probe<'_> {
         // A link has no S3 credentials.
         if self.credentials["access_key"].is_string() {
             self.s3();
+        }
+        if self.credentials["login"].is_object() {
+            self.webdav();
         }
         self.search();
         self.automation();
@@ -285,6 +288,32 @@ impl Probe<'_> {
             assert!(!answer.contains("SignatureDoesNotMatch"), "{line}: {answer}");
             self.note(&format!("S3 {line}"), &answer);
         }
+    }
+
+    fn webdav(&mut self) {
+        for (folder, reads) in self.folders.clone() {
+            let has_files = !folder.starts_with("/readings");
+            for path in in_both_forms([folder]) {
+                let status = self.dav(&format!("PROPFIND /dav{path}/"));
+                if reads && has_files {
+                    assert_eq!(status, 207, "{} cannot list {path}/", self.name);
+                }
+            }
+        }
+        for path in in_both_forms(self.files) {
+            self.dav(&format!("GET /dav{path}"));
+        }
+    }
+
+    /// Returns the response's status.
+    fn dav(&mut self, line: &str) -> u16 {
+        let headers = basic(&self.credentials["login"]) + "depth: 1\r\n";
+        // All devices sign in at once from one address, which the node may take for guessing.
+        until("the node checks the password", || {
+            let answer = read(send(self.hosts[0], line, &headers, b""), "");
+            self.note(line, &answer);
+            answer.split(' ').nth(1)?.parse::<u16>().ok().filter(|status| *status != 429)
+        })
     }
 
     fn reads_any(&self) -> bool {

@@ -6,6 +6,7 @@
 mod faults;
 mod node;
 
+use crate::http::destination;
 use node::Node;
 use rand::{
     RngExt, SeedableRng,
@@ -139,9 +140,13 @@ impl Run {
 
     fn put(&mut self, path: &str) {
         let content = self.new_content();
-        match self.random.random_range(0..3) {
+        match self.random.random_range(0..4) {
             0 => drop(self.node.http("PUT", path, &bytes(content)).unwrap()),
             1 => drop(self.node.s3("PUT", path, &bytes(content)).unwrap()),
+            2 => {
+                self.node.make_parents(path);
+                self.node.dav("PUT", path, "", &bytes(content)).unwrap();
+            }
             _ => assert_eq!(
                 self.node.user.run_with(&["capsule", "put", "-", path], &bytes(content)).code,
                 0
@@ -151,11 +156,12 @@ impl Run {
     }
 
     fn delete(&mut self, path: &str) {
-        match self.random.random_range(0..5) {
+        match self.random.random_range(0..6) {
             0 => drop(self.node.http("DELETE", path, &[]).unwrap()),
             1 => drop(self.node.s3("DELETE", path, &[]).unwrap()),
             2 => drop(self.node.json(&format!("capsule rm {path}"))),
             3 => drop(self.node.json(&format!("kv del {path} --key founder"))),
+            4 => drop(self.node.dav("DELETE", path, "", &[]).unwrap()),
             _ => {
                 self.node.json(&format!("kv put {path} text"));
                 self.node.json(&format!("kv del {path}"));
@@ -166,13 +172,21 @@ impl Run {
 
     fn transfer(&mut self, from: &str, to: &str, content: Content) {
         let command = *["cp", "mv", "mv", "mv --replace"].choose(&mut self.random).unwrap();
-        let ran = self.node.run(&format!("capsule {command} {from} {to}"));
+        let failure = if self.random.random() {
+            let ran = self.node.run(&format!("capsule {command} {from} {to}"));
+            (ran.code != 0).then_some(ran.err)
+        } else {
+            let method = if command == "cp" { "COPY" } else { "MOVE" };
+            let overwrite = if command == "mv" { "overwrite: F\r\n" } else { "" };
+            self.node.make_parents(to);
+            self.node.dav(method, from, &(destination(to) + overwrite), &[]).err()
+        };
         if command == "mv"
             && let Some(&present) = self.model.files.get(to)
         {
             return self.check_file(to, present);
         }
-        assert_eq!(ran.code, 0, "{command} {from} {to}: {ran:?}");
+        assert_eq!(failure, None, "{command} {from} {to}");
         self.model.set(to, Some(content));
         if command != "cp" {
             self.model.files.remove(from);
@@ -222,10 +236,11 @@ impl Run {
     }
 
     fn check_file(&self, path: &str, content: Content) {
-        let read = self
-            .node
-            .http("GET", path, &[])
-            .unwrap_or_else(|answer| panic!("{path} is lost: {answer}"));
+        let read = match content % 2 {
+            0 => self.node.http("GET", path, &[]),
+            _ => self.node.dav("GET", path, "", &[]),
+        };
+        let read = read.unwrap_or_else(|answer| panic!("{path} is lost: {answer}"));
         assert!(read == bytes(content), "{path} has version {}, not {content}", read.len());
     }
 }

@@ -1,6 +1,6 @@
 //! A test node that stores capsules on a separate disk, with helpers to access its files.
 
-use crate::http::{request, signed};
+use crate::http::{basic, request, signed};
 use althing_harness::{Ran, Running, User};
 use serde_json::Value;
 use std::{fs, os::unix::fs::symlink};
@@ -10,16 +10,21 @@ pub(super) struct Node {
     running: Option<(Running, Value)>,
     pub(super) user: User,
     credentials: Value,
+    /// The user and password for WebDAV.
+    login: Value,
 }
 
 impl Node {
     pub(super) fn new() -> Self {
-        let mut node = Self { running: None, user: User::new(), credentials: Value::Null };
+        let mut node =
+            Self { running: None, user: User::new(), credentials: Value::Null, login: Value::Null };
         node.json("init --no-recovery");
         node.link_disk();
         node.start("");
         node.json("key recovery --out words");
         node.credentials = node.json("token new phone --s3 --role writer");
+        node.json("token new ann --role household --out ann");
+        node.login = node.json("--token-file ann password new laptop");
         node
     }
 
@@ -79,6 +84,26 @@ impl Node {
             &signed(&self.credentials, host, method, path),
             body,
         )
+    }
+
+    pub(super) fn dav(
+        &self,
+        method: &str,
+        path: &str,
+        headers: &str,
+        body: &[u8],
+    ) -> Result<Vec<u8>, String> {
+        let headers = basic(&self.login) + headers;
+        request(self.host("address"), &format!("{method} /dav{path}"), &headers, body)
+    }
+
+    /// Creates the folders around `path`, which WebDAV requires before a write.
+    pub(super) fn make_parents(&self, path: &str) {
+        for (end, _) in path.match_indices('/').skip(1) {
+            if let Err(answer) = self.dav("MKCOL", &path[..end], "", &[]) {
+                assert_eq!(answer.split(' ').nth(1), Some("405"), "{answer}");
+            }
+        }
     }
 
     fn host(&self, listener: &str) -> &str {

@@ -78,6 +78,7 @@ enum State {
 enum Route {
     Command,
     S3,
+    WebDav,
 }
 
 struct Run {
@@ -88,7 +89,7 @@ struct Run {
     credentials: BTreeMap<String, Value>,
     /// Grants created by `give_grant`, with their ids.
     given: Vec<(Value, (String, &'static str))>,
-    /// S3 credentials with access to all folders.
+    /// S3 and WebDAV credentials with access to all folders.
     drive: Value,
     /// The UUID of the current or former capsule at each path.
     ids: BTreeMap<String, Value>,
@@ -109,7 +110,9 @@ fn data_is_returned_only_to_authorised_readers() {
     for seed in number("ALTHING_MODEL_SEED").. {
         eprintln!("seed {seed}");
         let mut run = Run::new(seed);
-        run.play(if seed % 2 == 0 { Sharing::Link } else { Sharing::Token });
+        let sharing = if seed % 2 == 0 { Sharing::Link } else { Sharing::Token };
+        let hiding = if seed % 4 < 2 { Route::WebDav } else { Route::Command };
+        run.play(sharing, hiding);
         run.check();
         if begun.elapsed().as_secs() >= number("ALTHING_MODEL_SECONDS") {
             return;
@@ -122,7 +125,8 @@ impl Run {
         let home = Home::new();
         let random = StdRng::seed_from_u64(seed);
         // The owner plants markers in private folders too.
-        let drive = home.s3_token("drive", "--grant sys/*");
+        let mut drive = home.s3_token("drive", "--grant sys/*");
+        home.add_password(&mut drive).unwrap();
         for folder in FOLDERS.into_iter().filter(|folder| *folder != SCALES) {
             home.file(&format!("{folder}/keep"), "keeps the bucket, and the folder's links");
         }
@@ -149,7 +153,7 @@ impl Run {
         }
     }
 
-    fn play(&mut self, sharing: Sharing) {
+    fn play(&mut self, sharing: Sharing, hiding: Route) {
         self.add_member("household");
         self.add_member("reader");
         self.install_apps();
@@ -177,7 +181,7 @@ impl Run {
         // Each run ends with a marker in a private folder.
         self.close();
         self.plant_in(self.rules.private.last().copied().unwrap());
-        self.hide_photos();
+        self.hide_photos(hiding);
         self.reuse_names(sharing);
         self.automate();
         // The newest token has the widest grant, but no access to history.
@@ -211,7 +215,12 @@ impl Run {
     fn token(&mut self, flags: &str) -> String {
         let name = format!("person{}", self.credentials.len());
         eprintln!("  token new {name} {flags}");
-        self.credentials.insert(name.clone(), self.home.s3_token(&name, flags));
+        let mut credentials = self.home.s3_token(&name, flags);
+        if let Err(refusal) = self.home.add_password(&mut credentials) {
+            // Guests get no password, and a short-lived token may have expired already.
+            assert!(flags.contains("guest") || flags.contains("--ttl"), "{refusal}");
+        }
+        self.credentials.insert(name.clone(), credentials);
         self.rules.people.insert(name.clone());
         name
     }
@@ -446,7 +455,7 @@ impl Run {
         let Some(from) = files.choose(&mut self.random).cloned() else { return };
         let folders = FOLDERS.into_iter().filter(|folder| *folder != SCALES);
         let folder = folders.choose(&mut self.random).unwrap();
-        let route = *[Route::Command, Route::S3].choose(&mut self.random).unwrap();
+        let route = *[Route::Command, Route::S3, Route::WebDav].choose(&mut self.random).unwrap();
         self.move_to(&from, folder, route);
     }
 
@@ -459,6 +468,7 @@ impl Run {
             Route::Command => drop(self.home.does(&format!("capsule mv {source} {target}"))),
             // A drive spells each folder in one way.
             Route::S3 => self.home.move_by_s3(&self.drive, &decomposed(from), &decomposed(&to)),
+            Route::WebDav => self.home.move_by_webdav(&self.drive, &source, &target),
         }
         self.ids.insert(to.clone(), self.ids[from].clone());
         let content = self.content(from);
@@ -475,7 +485,7 @@ impl Run {
     }
 
     /// Makes photos inaccessible to `ELDER` by every method, after generating thumbnails and taking a snapshot.
-    fn hide_photos(&mut self) {
+    fn hide_photos(&mut self, route: Route) {
         const HIDDEN: &str = "/photos/geschützt";
         self.does(format!("grant {ELDER} sys/get|list|put --prefix /photos"));
         self.rules.grants.push((ELDER.into(), "/photos"));
@@ -488,7 +498,7 @@ impl Run {
         self.take_snapshot();
         self.does(format!("private add {HIDDEN} local drive"));
         self.rules.private.insert(HIDDEN);
-        self.move_to(&photos[0], HIDDEN, Route::Command);
+        self.move_to(&photos[0], HIDDEN, route);
         self.move_to(&photos[1], HIDDEN, Route::S3);
         self.destroy(&photos[2]);
         let late = self.new_path(HIDDEN);

@@ -11,7 +11,7 @@ use tokio::{
 };
 
 /// The maximum response size, including headers. The largest benchmark object is a quarter of this.
-const ANSWER_BYTES_MAX: u64 = 1 << 20;
+const ANSWER_BYTES_MAX: u64 = 256 << 20;
 
 pub(crate) struct Connection {
     stream: BufReader<TcpStream>,

@@ -41,6 +41,7 @@
 //!   backup     s  full and incremental backups, vs. cp and restic
 //!   house      t  a million files and five years of readings, vs. a tenth of that
 //!   timeline   L  the listing before the first tile, with 50,000 photos
+//!   webdav     W  puts and gets vs. our S3; a listing vs. rclone; memory during a large put
 //! ```
 //!
 //! There are two subcommands. `receipts DIR` measures receipt parsing accuracy. `charts` generates the manual's charts
@@ -76,6 +77,7 @@ mod tiles;
 mod timeline;
 mod tokens;
 mod watch;
+mod webdav;
 mod world;
 mod writes;
 
@@ -132,6 +134,7 @@ const SECTIONS: &[(char, &str)] = &[
     ('A', "apps"),
     ('T', "tiles"),
     ('L', "timeline"),
+    ('W', "webdav"),
 ];
 
 /// Benchmarks Althing against its performance goals and regression guards
@@ -143,7 +146,7 @@ struct Args {
     /// The sections to run, by name or as letters like `abh`: aims (or its parts programs, apps,
     /// keys-3, keys-1, tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
     /// contracts, cluster, actors, drivers, watch, capsules, extensions, jobs, placement, backup,
-    /// tiles, house, timeline [default: all]
+    /// tiles, house, timeline, webdav [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Run at a tenth of the size; results are not comparable
@@ -351,6 +354,7 @@ fn run(args: &Args) -> Result<()> {
         ("t", house::run),
         ("T", tiles::run),
         ("L", timeline::run),
+        ("W", webdav::run),
     ];
     for (letters, section) in order {
         if letters.chars().any(|letter| bench.runs(letter)) {

@@ -1,7 +1,7 @@
 //! (v) Small objects over S3: one node compared with SeaweedFS and Garage, using the same client.
 
-mod client;
-mod servers;
+pub(crate) mod client;
+pub(crate) mod servers;
 
 use crate::{
     Bench,
@@ -20,7 +20,7 @@ use futures::future::try_join_all;
 use servers::Peers;
 
 const CLIENTS: usize = 16;
-const SMALL_BYTES: usize = 4 << 10;
+pub(crate) const SMALL_BYTES: usize = 4 << 10;
 const LARGE_BYTES: usize = 256 << 10;
 /// Number of objects that each client cycles through.
 const OBJECTS: u64 = 16;
@@ -47,12 +47,12 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     stop(node)
 }
 
-fn clients(bench: &Bench) -> usize {
+pub(crate) fn clients(bench: &Bench) -> usize {
     if bench.is_glimpse() { 2 } else { CLIENTS }
 }
 
 /// Creates an empty result set per server, with ours first.
-fn sides(servers: &[&Server]) -> Vec<Rounds> {
+pub(crate) fn sides(servers: &[&Server]) -> Vec<Rounds> {
     servers.iter().map(|server| Rounds::new(server.name)).collect()
 }
 
@@ -63,7 +63,11 @@ fn add_rows(bench: &mut Bench, verb: &str, bytes: usize, sides: &[Rounds]) -> St
     work
 }
 
-fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize, target: Target) -> Result<()> {
+pub(crate) fn rounds_of_gets(
+    bench: &Bench,
+    servers: &[&Server],
+    bytes: usize,
+) -> Result<Vec<Rounds>> {
     let objects = if bench.is_glimpse() { 1 } else { OBJECTS };
     let mut folders = Vec::new();
     for server in servers {
@@ -85,6 +89,11 @@ fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize, target: Target) ->
             side.push(measure(bench, server, getters)?);
         }
     }
+    Ok(sides)
+}
+
+fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize, target: Target) -> Result<()> {
+    let sides = rounds_of_gets(bench, servers, bytes)?;
     let work = add_rows(bench, "gets", bytes, &sides);
     let mut peers = Vec::new();
     for peer in &sides[1..] {
@@ -120,7 +129,7 @@ fn small_puts(bench: &mut Bench, servers: &[&Server], node: &Node) -> Result<()>
     Ok(())
 }
 
-fn round_of_puts(
+pub(crate) fn round_of_puts(
     bench: &Bench,
     servers: &[&Server],
     sides: &mut [Rounds],

@@ -1,6 +1,6 @@
 //! The three S3 servers, each with one copy, on loopback, and configured to flush before acknowledging.
 
-use super::client::{BUCKET, REGION, Server};
+use super::client::{BUCKET, Login, REGION, Server};
 use crate::{
     Bench, capsules,
     http::Connection,
@@ -17,7 +17,7 @@ use tempfile::{TempDir, TempPath};
 /// An access key in the format that Garage requires.
 const ACCESS_KEY: &str = "GK000000000000000000000001";
 
-pub(super) fn althing(bench: &Bench) -> Result<(Node, Server)> {
+pub(crate) fn althing(bench: &Bench) -> Result<(Node, Server)> {
     let [address] = free_addresses()?;
     let node = capsules::start(bench, "s3", &[format!("s3.listen={address}")])?;
     let made =
@@ -165,7 +165,8 @@ fn ready(
     address: SocketAddr,
     (access_key, secret_key): (String, String),
 ) -> Result<Server> {
-    let server = Server { name, process, host: address.to_string(), access_key, secret_key };
+    let login = Login::S3 { access_key, secret_key };
+    let server = Server { name, process, host: address.to_string(), login };
     retry_until_ready(name, || bench.runtime.block_on(server.put(BUCKET, &[])))?;
     let first = format!("{BUCKET}/first");
     retry_until_ready(name, || bench.runtime.block_on(server.put(&first, &[0; 4 << 10])))?;

@@ -24,6 +24,7 @@ use althing_protocol::{PublicKey, Result, SecretKey, v1};
 use althing_realm::Realm;
 use althing_spokes::Spokes;
 use althing_vdfs::Tree;
+use althing_webdav::Passwords;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -35,6 +36,8 @@ pub(crate) struct NodeFeatures {
     pub(crate) supplier: Arc<Supplier>,
     pub(crate) address: Arc<Address>,
     pub(crate) downloads: Arc<Downloads>,
+    pub(crate) passwords: Arc<Passwords>,
+    pub(crate) webdav: althing_webdav::Service,
     pub(crate) extensions: Arc<Extensions>,
     pub(crate) apps: Arc<Apps>,
     pub(crate) workers: Arc<Workers>,
@@ -79,6 +82,8 @@ impl NodeFeatures {
         let downloads = Downloads::new(&capsules);
         all.offer(&downloads, althing_downloads::operations);
         all.add(|_| Arc::new(althing_s3::S3(Arc::clone(&capsules))));
+        let passwords = all.add(|node| Passwords::new(node, &capsules, &address, site.local));
+        let webdav = althing_webdav::Service::new(&capsules, &tree);
         all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
         let workers = all.add(|node| Arc::new(Workers(node)));
         let ai = all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
@@ -119,6 +124,8 @@ impl NodeFeatures {
             supplier,
             address,
             downloads,
+            passwords,
+            webdav,
             extensions,
             apps,
             workers,

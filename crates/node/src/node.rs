@@ -133,6 +133,7 @@ impl Node {
             NodeFeatures::new(&config, &realm, secret, supplier, on_network, site, catalog).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
         let host = Host::new(realm, callers, settings, features, (key, reach), observer, more)?;
+        host.features.passwords.attach(Arc::<Host>::downgrade(&host));
         write_address(&dir, address)?;
         host.features.all.start(&(Arc::downgrade(&host) as Weak<dyn RunningNode>));
         tracing::info!(%address, realm = %host.realm.id(), "listening");

@@ -6,7 +6,7 @@
 use super::app_connections::Slot;
 use super::apps::Destination;
 use super::refusal::Refusal;
-use super::{board, cross_origin, identity, own_pages, page, proxy, push};
+use super::{board, cross_origin, identity, own_pages, page, proxy, push, webdav};
 use crate::host::Host;
 use crate::reach::{ConnectionInfo, Reach, split};
 use althing_address::{Directory, Names};
@@ -20,7 +20,7 @@ use futures::FutureExt as _;
 use std::sync::Arc;
 
 /// Paths that need no token: liveness, readiness, and proof of the node's identity. The only others are page files,
-/// ticket addresses, webhooks and a hub's `/push`.
+/// ticket addresses, webhooks, a hub's `/push`, and WebDAV, which checks device passwords.
 const OPEN_PATHS: [&str; 5] =
     ["/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE, identity::AUTHORITY];
 const GRPC: &str = "application/grpc";
@@ -100,6 +100,14 @@ fn admit(
     } else if let Some(permission) = cross_origin::preflight(request) {
         return Ok(Admission::Answered(permission));
     }
+    if webdav::is_for_drive(path) {
+        return Ok(Admission::Enters(None));
+    }
+    if path == "/"
+        && let Some(answer) = althing_webdav::probe(request.method(), request.headers())
+    {
+        return Ok(Admission::Answered(answer));
+    }
     let is_of_page = ["/", page::WORKER, page::MANIFEST].contains(&path)
         || [page::ASSETS, board::PAGES, own_pages::PAGES].iter().any(|open| path.starts_with(open));
     if is_of_page && !host.settings.has_page() {
@@ -133,6 +141,12 @@ pub(super) fn check_is_for_node(
 ) -> Result<()> {
     let authority = request.uri().authority().map(|authority| authority.as_str());
     check_host(request.headers(), authority, (&host.reach, realm_names(host, directory)), way)
+}
+
+/// Whether `named`, a host with an optional port, is this node or the realm.
+pub(super) fn is_our_host(host: &Host, named: &str, way: &ConnectionInfo) -> bool {
+    let directory = host.features.address.directory();
+    host.reach.is_own(named, way) || is_realm(named, realm_names(host, &directory))
 }
 
 /// Only a node that listens on the network tracks the realm's host names.

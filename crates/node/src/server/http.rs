@@ -5,7 +5,7 @@ use super::{
     refusal::{Refusal, Reply},
 };
 use super::{board, capsules, downloads, events, identity, lending, live, log, mcp, openapi};
-use super::{own_pages, page, push, source, watch};
+use super::{own_pages, page, push, source, watch, webdav};
 use crate::host::{Host, head};
 use crate::metrics;
 use althing_operations::{Descriptors, Freshness, text::decode_base64};
@@ -71,6 +71,9 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route("/v1/keys/{node}", get(lending::keys))
         .route("/v1/contents/{id}/{chunk}", get(lending::chunk))
         .route("/mcp", any(mcp::serve))
+        .route("/dav", any(webdav::serve))
+        .route("/dav/", any(webdav::serve))
+        .route("/dav/{*path}", any(webdav::serve))
         .fallback(no_such_path)
 }
 

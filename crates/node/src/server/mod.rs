@@ -29,11 +29,13 @@ mod s3;
 mod source;
 pub(crate) mod waiting;
 mod watch;
+mod webdav;
 
 use crate::host::Host;
 use althing_operations::task::spawn;
 use app_connections::{AppConnections, Slot};
 use axum::Router;
+use axum::extract::ConnectInfo;
 use axum::http::Request;
 use axum::middleware::from_fn_with_state;
 use futures::future::OptionFuture;
@@ -154,6 +156,7 @@ fn refuse(mut stream: TcpStream) {
 /// only after the HTTP version is detected.
 async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher, slot: Arc<Slot>) {
     let _ = stream.set_nodelay(true);
+    let Ok(peer) = stream.peer_addr() else { return };
     let head_timeout = Duration::from_millis(host.settings.http.head_timeout_ms);
     let until = Instant::now() + head_timeout;
     let opened = timeout_at(until, connection::open(stream, host.reach.tls.as_deref())).await;
@@ -169,6 +172,7 @@ async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher,
         noted.store(true, Ordering::Relaxed);
         // Pass the connection details to the authentication middleware.
         request.extensions_mut().insert(way);
+        request.extensions_mut().insert(ConnectInfo(peer));
         request.extensions_mut().insert(Arc::clone(&slot));
         if request.uri().path() == identity::IDENTITY {
             request.extensions_mut().insert(identity::Shown(shown.clone()));

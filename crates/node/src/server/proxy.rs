@@ -16,7 +16,7 @@ const FORWARDED_FOR: &str = "x-forwarded-for";
 const FORWARDED_PROTO: &str = "x-forwarded-proto";
 const PROXY_HEADERS: [&str; 4] = [FORWARDED, FORWARDED_FOR, FORWARDED_PROTO, "x-real-ip"];
 /// Browsers send this header only to HTTPS and loopback URLs.
-const FETCH_SITE: &str = "sec-fetch-site";
+pub(super) const FETCH_SITE: &str = "sec-fetch-site";
 const BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
 /// How the visitor reached the proxy.

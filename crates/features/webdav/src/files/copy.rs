@@ -1,0 +1,75 @@
+//! Copies files. As in S3, a copy reads like its source, unless it has other transforms.
+
+use super::Files;
+use crate::{drive::Drive, reply::except};
+use althing_capsules::{Announced, Attributes, Change, Found, WHOLE};
+use althing_protocol::{Error, Kind, Result};
+use futures::FutureExt;
+
+impl Files {
+    /// Merges into an existing folder.
+    pub(crate) async fn copy_folder(&self, from: &str, to: &str, replace: bool) -> Result<()> {
+        let Drive { capsules, context, .. } = &self.local;
+        self.refuse_phone("copy")?;
+        let copy = |source: Found| {
+            let path = source.path().replacen(from, to, 1);
+            let copied = async move {
+                self.copy_file(&source, &capsules.resolve(context, &path).await?, replace).await
+            };
+            copied.boxed()
+        };
+        self.walk(from, copy).await
+    }
+
+    pub(crate) async fn copy_file(&self, source: &Found, to: &str, replace: bool) -> Result<()> {
+        let Drive { capsules, context, .. } = &self.drive;
+        self.refuse_phone("copy")?;
+        let is_original = source.show(context).transforms.is_empty();
+        let reads_alike = is_original || capsules.has_policy_of(source, to).await?;
+        let mut linked = None;
+        if reads_alike {
+            // The caller may be allowed to read the transformed file, but not the original.
+            let tolerated: &[Kind] = if is_original { &[] } else { &[Kind::Denied] };
+            linked = except(
+                tolerated,
+                capsules.copy_of(context, source.clone(), to, None).boxed().await,
+            )?;
+        }
+        let is_linked = linked.is_some();
+        let change = match linked {
+            Some(change) => change,
+            None => self.copy_result(source, to, reads_alike).boxed().await?,
+        };
+        capsules.note_private_copy(context, source, to)?;
+        capsules.commit(context, change.expect(to, (!replace).then_some(0))).await?;
+        if is_linked && !is_original {
+            capsules.mark_copy(source, false).await?;
+        }
+        Ok(())
+    }
+
+    /// Stores the transformed bytes. Clients also move by a copy and a delete, which must not lose the original.
+    async fn copy_result(&self, source: &Found, to: &str, reads_alike: bool) -> Result<Change> {
+        let Drive { capsules, context, .. } = &self.drive;
+        let capsule = source.show(context);
+        let measure = capsules.measure(source).await?;
+        let is_lossy = !source.is_lossless(&measure);
+        if is_lossy && reads_alike {
+            return Err(Error::denied(format!(
+                "file {}: the copy would contain the transformed file instead of the original; ask an owner to copy it",
+                capsule.path
+            )));
+        }
+        let content_type = Some(capsule.content_type);
+        let attributes = Attributes { content_type, metadata: capsule.metadata, etag: None };
+        let announced =
+            Announced { size: Some(measure.size), attributes: attributes.clone(), upload: None };
+        let body = capsules.read(context, source, WHOLE).await?;
+        let received = capsules.receive(context, to, false, announced, body).await?;
+        if is_lossy {
+            capsules.mark_copy(source, true).await?;
+        }
+        let change = capsules.seal(context, &received, attributes).await?;
+        Ok(change.expect(&capsule.path, Some(capsule.revision)))
+    }
+}

@@ -1,0 +1,143 @@
+//! Changes files and folders, by a person's rules or by a phone's.
+
+use super::{FileTime, Files, Place};
+use crate::{
+    drive::Drive,
+    reply::except,
+    request::parent_of,
+    saves::{self, Put},
+};
+use althing_capsules::{
+    Announced, Attributes, FolderPath, Found, Received, body_of, moves::MoveInput, need,
+};
+use althing_operations::Freshness;
+use althing_protocol::{Error, Kind, Result};
+use futures::FutureExt;
+use std::sync::Arc;
+
+impl Files {
+    /// Commits a put. Returns the new ETag, unless somebody has replaced the file again already.
+    pub(crate) async fn put(&self, put: Put<'_>) -> Result<Option<String>> {
+        let path = put.path;
+        if let Some(phone) = &self.phone {
+            phone.put(put.received, put.attributes).boxed().await?;
+            return Ok(self.file(path).await.ok().and_then(|place| place.entry?.etag));
+        }
+        let Some(index) = saves::put(&self.drive, put).boxed().await? else { return Ok(None) };
+        let mut context = self.drive.context.clone();
+        context.read = Freshness::AtLeast(index);
+        let found = self.drive.capsules.open(&context, path, false).await.ok();
+        Ok(found
+            .filter(|found| found.show(&context).revision == index)
+            .map(|found| found.version()))
+    }
+
+    pub(crate) async fn receive_empty(&self, path: &str) -> Result<Received> {
+        let Drive { capsules, context, .. } = &self.drive;
+        let announced = Announced { size: Some(0), ..Announced::default() };
+        capsules.receive(context, path, false, announced, body_of(Vec::new())).boxed().await
+    }
+
+    pub(crate) async fn set_time(&self, place: &Place, time: FileTime) -> Result<()> {
+        let Drive { capsules, context, .. } = &self.drive;
+        let (name, value) = time.field();
+        if let Some(phone) = &self.phone {
+            phone.set_metadata(&place.path, [(name.clone(), value.clone())].into()).await?;
+        }
+        let Some(found) = place.found.clone() else { return Ok(()) };
+        capsules.set_metadata(context, found, name, value).boxed().await
+    }
+
+    pub(crate) async fn make_folder(&self, path: &str) -> Result<()> {
+        let Drive { capsules, context, .. } = &self.drive;
+        let marker = self.receive_empty(&FolderPath::new(path)).await?;
+        let change = capsules.seal(context, &marker, Attributes::default()).await?;
+        capsules.commit(context, change).await.map(drop)
+    }
+
+    /// Keeps a folder from vanishing with its last file, since the client may be about to save into it.
+    pub(crate) async fn keep_parent(&self, path: &str) -> Result<()> {
+        let parent = parent_of(path);
+        if self.phone.is_some() || !self.may("list", parent) {
+            return Ok(());
+        }
+        self.drive.capsules.realm().view(Freshness::Linearizable).await?;
+        if self.has_folder(parent).await? { Ok(()) } else { self.make_folder(parent).await }
+    }
+
+    /// Deletes a file or a marker.
+    pub(crate) async fn delete_file(&self, path: &str, revision: Option<u64>) -> Result<()> {
+        if let Some(phone) = &self.phone {
+            return phone.delete_file(path).boxed().await;
+        }
+        self.drive.context.allow(&need("delete", path)).await?;
+        if self.drive.capsules.has_lossy_copy(path).await? {
+            return Err(Error::denied(format!(
+                "file {path}: the copy just made has only the transformed file; move the original, or delete it with \
+                 `althing file rm`"
+            )));
+        }
+        saves::delete_file(&self.drive, path, revision).boxed().await
+    }
+
+    pub(crate) async fn delete_if_present(&self, path: &str) -> Result<()> {
+        except(&[Kind::NotFound], self.delete_file(path, None).await).map(drop)
+    }
+
+    /// Deletes what the caller sees in a folder, provided that it may delete all of that.
+    pub(crate) async fn delete_folder(&self, path: &str) -> Result<()> {
+        if let Some(phone) = &self.phone {
+            return phone.delete_folder(&FolderPath::new(path)).boxed().await;
+        }
+        let context = &self.local.context;
+        let check =
+            |file: Found| async move { context.allow(&need("delete", file.path())).await }.boxed();
+        self.walk(path, check).await?;
+        let delete = |file: Found| async move { self.delete_if_present(file.path()).await }.boxed();
+        self.walk(path, delete).await
+    }
+
+    pub(crate) async fn move_file(&self, from: &str, to: &str, replace: bool) -> Result<()> {
+        match &self.phone {
+            Some(phone) => phone.move_file(from, to).boxed().await,
+            None => saves::move_file(&self.drive, from, to, replace).boxed().await,
+        }
+    }
+
+    /// Merges into an existing folder, so repeating an interrupted move finishes it.
+    pub(crate) async fn move_folder(&self, from: &str, to: &str, replace: bool) -> Result<()> {
+        self.refuse_phone("move a folder")?;
+        let Drive { tree, context, .. } = &self.drive;
+        let mut after = None;
+        let mut failure = None;
+        loop {
+            let input = MoveInput {
+                from: format!("{from}/"),
+                to: format!("{to}/"),
+                replace,
+                after,
+                ..MoveInput::default()
+            };
+            let step = Arc::clone(tree).move_files(context.clone(), input).await?;
+            failure = failure.or(step.failures.into_iter().next());
+            after = step.next;
+            if after.is_none() {
+                break;
+            }
+        }
+        let Some(failure) = failure else { return Ok(()) };
+        Err(Error::conflict(format!(
+            "some files stayed in {from}, such as {}: {}",
+            failure.path, failure.message
+        )))
+    }
+
+    pub(super) fn refuse_phone(&self, action: &str) -> Result<()> {
+        match self.phone {
+            Some(_) => {
+                Err(Error::denied(format!("a phone's password cannot {action}; use the page")))
+            }
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! WebDAV, classes 1 and 2. The URL `/dav/photos/a.jpg` is the file `/photos/a.jpg`.
+//!
+//! ```text
+//!   passwords ─> service ─> request ─> methods ─> files ─> saves, or camera ─> capsules, vdfs
+//!                                         └─> call ─> dav-server ─> snapshot, locks
+//! ```
+//!
+//! `dav-server` evaluates conditions, locks and ranges, and writes the XML, but never changes a file.
+//! `docs/internals/webdav.md` explains why.
+//!
+//! Out of scope: sockets, TLS and the checks of `Host` and `Origin`.
+
+pub mod api;
+mod call;
+mod camera;
+mod drive;
+mod files;
+mod limits;
+mod locks;
+mod methods;
+mod passwords;
+mod reply;
+mod request;
+mod saves;
+mod service;
+mod snapshot;
+#[cfg(test)]
+mod tests;
+
+pub use methods::{metric_name, probe};
+pub use passwords::{Login, Passwords, Signers};
+pub use reply::refuse;
+pub use request::{ROOT, split_url};
+pub use service::{Admitted, Service};

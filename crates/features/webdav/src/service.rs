@@ -1,0 +1,100 @@
+//! The entry point for WebDAV requests.
+
+use crate::{
+    Login,
+    call::Call,
+    camera::Phone,
+    drive::Drive,
+    files::Files,
+    methods::{self, Method},
+    reply::{self, Answer, Refusal},
+    request::{Head, body},
+};
+use althing_capsules::{Body, Capsules};
+use althing_operations::Context;
+use althing_protocol::Result;
+use althing_vdfs::Tree;
+use axum::response::Response;
+use futures::{FutureExt, future::BoxFuture};
+use http::request::Parts;
+use std::sync::Arc;
+use tokio::sync::OwnedSemaphorePermit;
+
+/// The WebDAV server of one node.
+#[derive(Clone)]
+pub struct Service {
+    capsules: Arc<Capsules>,
+    tree: Arc<Tree>,
+}
+
+/// A request that the node has admitted.
+pub struct Admitted {
+    /// Its method, URL and headers.
+    pub head: Parts,
+    /// Its body.
+    pub body: Body,
+    /// Held until the response has been sent.
+    pub permit: OwnedSemaphorePermit,
+    /// The realm's free room. Awaited only if the client asks for it.
+    pub free_bytes: BoxFuture<'static, Option<u64>>,
+}
+
+impl Service {
+    /// Creates a service for the files in `capsules`.
+    pub fn new(capsules: &Arc<Capsules>, tree: &Arc<Tree>) -> Self {
+        Self { capsules: Arc::clone(capsules), tree: Arc::clone(tree) }
+    }
+
+    /// Handles a request. The future is boxed so that it is compiled only in this crate.
+    ///
+    /// # Errors
+    /// Any error of the node. [`refuse`](crate::refuse) makes its response.
+    pub fn answer(
+        &self,
+        login: Login,
+        context: Context,
+        request: Admitted,
+    ) -> BoxFuture<'static, Result<Response>> {
+        let Self { capsules, tree } = self.clone();
+        let drive = Drive { capsules, tree, context: login.confine(context) };
+        Box::pin(async move {
+            let phone = match &login.camera {
+                Some(folder) => Some(Phone::check_in(&drive, &login.device, folder).await),
+                None => None,
+            };
+            answer(Files::new(drive, phone), request).await
+        })
+    }
+}
+
+pub(crate) async fn answer(files: Files, request: Admitted) -> Result<Response> {
+    match route(files, request).await {
+        Ok(response) => Ok(response),
+        Err(Refusal::Protocol(status, message)) => Ok(reply::text(status, &message)),
+        Err(Refusal::Node(error)) => Err(error),
+    }
+}
+
+async fn route(files: Files, request: Admitted) -> Answer<Response> {
+    let Admitted { head, body, permit, free_bytes } = request;
+    let Some(method) = Method::of(&head.method) else { return Ok(methods::unsupported()) };
+    let call = Call::new(Head::parse(head)?, files).boxed().await?;
+    match method {
+        Method::Options => Ok(methods::options()),
+        Method::Get => methods::get(call, permit).boxed().await,
+        Method::Put => methods::put(call, body).boxed().await,
+        Method::Propfind => {
+            methods::propfind(call, body::read_xml(body).await?, free_bytes, permit).boxed().await
+        }
+        Method::Proppatch => methods::proppatch(call, body::read_xml(body).await?).boxed().await,
+        Method::Lock | Method::Unlock => {
+            methods::lock(call, body::read_xml(body).await?).boxed().await
+        }
+        Method::Mkcol => {
+            body::require_empty(body).await?;
+            methods::mkcol(call).boxed().await
+        }
+        Method::Delete => methods::delete(call).boxed().await,
+        Method::Copy | Method::Move => methods::transfer(call, method).boxed().await,
+    }
+}

@@ -1,0 +1,199 @@
+//! The file system that the library sees: the few entries that one request names, and no way to change them.
+
+use crate::files::Entry;
+use althing_protocol::{Error, Result};
+use bytes::{Buf, Bytes};
+use dav_server::{
+    davpath::DavPath,
+    fs::{
+        DavDirEntry, DavFile, DavFileSystem, DavMetaData, DavProp, FsError, FsFuture, FsResult,
+        FsStream, OpenOptions, ReadDirMeta,
+    },
+};
+use futures::{FutureExt, StreamExt, future, stream::BoxStream};
+use http::StatusCode;
+use parking_lot::Mutex;
+use std::{collections::HashMap, io::SeekFrom, sync::Arc, time::SystemTime};
+
+#[derive(Clone, Default)]
+pub(crate) struct Snapshot {
+    /// By path, as the client spelled it and without a trailing slash.
+    entries: HashMap<String, Entry>,
+    pub(crate) free_bytes: Option<u64>,
+    state: Arc<Mutex<State>>,
+}
+
+#[derive(Default)]
+struct State {
+    children: Option<BoxStream<'static, Result<Entry>>>,
+    listing_failure: Option<Error>,
+    has_tried_to_write: bool,
+}
+
+impl Snapshot {
+    pub(crate) fn with(mut self, path: &str, entry: Option<Entry>) -> Self {
+        self.entries.extend(entry.map(|entry| (path.to_owned(), entry)));
+        self
+    }
+
+    pub(crate) fn set_children(&self, children: BoxStream<'static, Result<Entry>>) {
+        self.state.lock().children = Some(children);
+    }
+
+    /// The library skips the errors of a listing, and a sync client would delete the files that seem to be gone.
+    pub(crate) fn check_listing(&self) -> Result<()> {
+        self.state.lock().listing_failure.clone().map_or(Ok(()), Err)
+    }
+
+    /// Whether the request has passed all of the library's checks.
+    pub(crate) fn has_tried_to_write(&self) -> bool {
+        self.state.lock().has_tried_to_write
+    }
+
+    fn entry(&self, path: &DavPath) -> Option<Entry> {
+        self.entries.get(str::from_utf8(path.as_bytes()).ok()?.trim_end_matches('/')).cloned()
+    }
+
+    fn stop<T: Send + 'static>(&self) -> FsFuture<'_, T> {
+        self.state.lock().has_tried_to_write = true;
+        future::err(FsError::Forbidden).boxed()
+    }
+}
+
+impl DavFileSystem for Snapshot {
+    fn metadata<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, Box<dyn DavMetaData>> {
+        describe(self.entry(path))
+    }
+
+    fn open<'a>(
+        &'a self,
+        path: &'a DavPath,
+        options: OpenOptions,
+    ) -> FsFuture<'a, Box<dyn DavFile>> {
+        // Only a put truncates. A lock on a new name must go on to its response.
+        if options.truncate {
+            return self.stop();
+        }
+        future::ok(Box::new(Opened(self.entry(path))) as Box<dyn DavFile>).boxed()
+    }
+
+    fn read_dir<'a>(
+        &'a self,
+        _: &'a DavPath,
+        _: ReadDirMeta,
+    ) -> FsFuture<'a, FsStream<Box<dyn DavDirEntry>>> {
+        let children = self.state.lock().children.take();
+        // Outside a listing, this is the first step of deleting a folder.
+        let Some(children) = children else { return self.stop() };
+        let state = Arc::clone(&self.state);
+        let entries = children.map(move |child| match child {
+            Ok(entry) => Ok(Box::new(entry) as Box<dyn DavDirEntry>),
+            Err(error) => {
+                state.lock().listing_failure = Some(error);
+                Err(FsError::GeneralFailure)
+            }
+        });
+        future::ok(entries.boxed()).boxed()
+    }
+
+    fn create_dir<'a>(&'a self, _: &'a DavPath) -> FsFuture<'a, ()> {
+        self.stop()
+    }
+
+    fn remove_file<'a>(&'a self, _: &'a DavPath) -> FsFuture<'a, ()> {
+        self.stop()
+    }
+
+    fn remove_dir<'a>(&'a self, _: &'a DavPath) -> FsFuture<'a, ()> {
+        self.stop()
+    }
+
+    fn rename<'a>(&'a self, _: &'a DavPath, _: &'a DavPath) -> FsFuture<'a, ()> {
+        self.stop()
+    }
+
+    fn copy<'a>(&'a self, _: &'a DavPath, _: &'a DavPath) -> FsFuture<'a, ()> {
+        self.stop()
+    }
+
+    fn patch_props<'a>(
+        &'a self,
+        _: &'a DavPath,
+        _: Vec<(bool, DavProp)>,
+    ) -> FsFuture<'a, Vec<(StatusCode, DavProp)>> {
+        self.stop()
+    }
+
+    fn get_quota(&self) -> FsFuture<'_, (u64, Option<u64>)> {
+        // The used space would count other people's private files.
+        let quota = self.free_bytes.map(|free| (0, Some(free)));
+        future::ready(quota.ok_or(FsError::NotImplemented)).boxed()
+    }
+}
+
+fn describe(entry: Option<Entry>) -> FsFuture<'static, Box<dyn DavMetaData>> {
+    let described = entry.map(|entry| Box::new(entry) as Box<dyn DavMetaData>);
+    future::ready(described.ok_or(FsError::NotFound)).boxed()
+}
+
+impl DavMetaData for Entry {
+    fn len(&self) -> u64 {
+        self.size
+    }
+
+    fn modified(&self) -> FsResult<SystemTime> {
+        Ok(self.modified)
+    }
+
+    fn created(&self) -> FsResult<SystemTime> {
+        Ok(self.modified)
+    }
+
+    fn is_dir(&self) -> bool {
+        self.is_folder()
+    }
+
+    fn etag(&self) -> Option<String> {
+        self.etag.clone()
+    }
+}
+
+impl DavDirEntry for Entry {
+    fn name(&self) -> Vec<u8> {
+        althing_capsules::path::name(&self.path).into()
+    }
+
+    fn metadata(&self) -> FsFuture<'_, Box<dyn DavMetaData>> {
+        describe(Some(self.clone()))
+    }
+}
+
+/// A file without content. Bodies do not pass through the library.
+#[derive(Debug)]
+struct Opened(Option<Entry>);
+
+impl DavFile for Opened {
+    fn metadata(&mut self) -> FsFuture<'_, Box<dyn DavMetaData>> {
+        describe(self.0.clone())
+    }
+
+    fn seek(&mut self, _: SeekFrom) -> FsFuture<'_, u64> {
+        future::ok(0).boxed()
+    }
+
+    fn read_bytes(&mut self, _: usize) -> FsFuture<'_, Bytes> {
+        future::err(FsError::NotImplemented).boxed()
+    }
+
+    fn write_buf(&mut self, _: Box<dyn Buf + Send>) -> FsFuture<'_, ()> {
+        future::err(FsError::NotImplemented).boxed()
+    }
+
+    fn write_bytes(&mut self, _: Bytes) -> FsFuture<'_, ()> {
+        future::err(FsError::NotImplemented).boxed()
+    }
+
+    fn flush(&mut self) -> FsFuture<'_, ()> {
+        future::err(FsError::NotImplemented).boxed()
+    }
+}

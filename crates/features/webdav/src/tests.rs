@@ -1,0 +1,169 @@
+//! Tests single requests, above all the malformed ones.
+
+use crate::{Admitted, drive::Drive, files::Files, refuse, service::answer};
+use althing_capsules::{Body, body_of};
+use althing_protocol::Error;
+use althing_test_host::{OWNER, TestHost, TestNode, context};
+use althing_vdfs::Tree;
+use futures::{FutureExt, StreamExt, future, stream};
+use http::Request;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+
+/// A node with the file `/d/a`.
+struct Server {
+    files: Files,
+    _node: TestNode,
+}
+
+impl Server {
+    async fn start() -> Arc<Self> {
+        let node = TestHost::new(Vec::new()).with_capsules().node().await;
+        let capsules = node.storing_capsules().await;
+        let drive =
+            Drive { tree: Tree::new(&capsules), capsules, context: context(&node.realm, OWNER) };
+        let server = Arc::new(Self { files: Files::new(drive, None), _node: node });
+        server.send("MKCOL /d", "", 201).await;
+        server.send("PUT /d/a", "old", 201).await;
+        server
+    }
+
+    /// Sends `METHOD PATH | HEADER | ...`, checks the status, and returns the body.
+    async fn send(&self, head: &str, body: &str, status: u16) -> String {
+        self.stream(head, body_of(body.into()), status).await
+    }
+
+    async fn stream(&self, text: &str, body: Body, status: u16) -> String {
+        let mut lines = text.split(" | ");
+        let (method, path) = lines.next().unwrap().split_once(' ').unwrap();
+        let mut request = Request::builder().method(method).uri(format!("/dav{path}"));
+        for line in lines {
+            let (name, value) = line.split_once(": ").unwrap();
+            request = request.header(name, value);
+        }
+        let (head, ()) = request.body(()).unwrap().into_parts();
+        let permit = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
+        let request =
+            Admitted { head, body, permit, free_bytes: future::ready(Some(4_711)).boxed() };
+        let (head, body) =
+            answer(self.files.clone(), request).await.unwrap_or_else(refuse).into_parts();
+        let body = axum::body::to_bytes(body, usize::MAX).await.unwrap();
+        let body = String::from_utf8(body.into()).unwrap();
+        assert_eq!(head.status, status, "{text}: {body}");
+        body
+    }
+}
+
+#[tokio::test]
+async fn bad_requests_leave_the_old_version() {
+    let server = Server::start().await;
+    for (head, status) in [
+        ("PUT /d/a | x-expected-entity-length: 4", 400),
+        ("PUT /d/a | x-expected-entity-length: 2", 400),
+        ("PUT /d/a | content-range: bytes 0-2/9", 400),
+        ("PATCH /d/a", 405),
+        ("PUT /d/a | if: (<a:b", 400),
+        ("PUT /d/a | if: ([\"])", 400),
+        ("PUT /d/a | if-match: \"", 400),
+        ("PUT /d/a | if: </dav/d/a> ([\"other\"])", 412),
+        ("PUT /d/a | if-none-match: *", 412),
+        ("PUT /d/x/%2e%2e/a", 400),
+        ("PUT /d%2Fa", 400),
+        ("PUT /d/a%0A", 400),
+        ("PUT /d/a/b", 409),
+        ("PUT /d", 405),
+        ("PUT /.althing/x", 400),
+        ("DELETE /", 403),
+        ("DELETE /d/a/", 404),
+        ("DELETE /d/a | if-match: \"other\"", 412),
+        ("MOVE /d/a | destination: /dav/d/../b", 400),
+        ("MOVE /d/a | destination: /davb", 400),
+        ("MOVE /d/a | destination: /dav/", 403),
+        ("MOVE /d | destination: /dav/d/a", 403),
+    ] {
+        server.send(head, "new", status).await;
+    }
+    let broken = body_of("new".into()).chain(stream::iter([Err(Error::invalid("broke off"))]));
+    server.stream("PUT /d/a", broken.boxed(), 400).await;
+    assert_eq!(server.send("GET /d/a", "", 200).await, "old");
+}
+
+#[tokio::test]
+async fn a_condition_must_still_hold_after_the_upload() {
+    let server = Server::start().await;
+    let rival = Arc::clone(&server);
+    let slow = stream::once(async move {
+        rival.send("PUT /d/b", "first", 201).await;
+        Ok(bytes::Bytes::from("second"))
+    });
+    server.stream("PUT /d/b | if-none-match: *", slow.boxed(), 412).await;
+    assert_eq!(server.send("GET /d/b", "", 200).await, "first");
+}
+
+#[tokio::test]
+async fn xml_and_depth_have_limits() {
+    let server = Server::start().await;
+    let asking = |props: &str| format!("<propfind xmlns='DAV:'><prop>{props}</prop></propfind>");
+    for (body, status) in [
+        (asking(&("<a>".repeat(15) + &"</a>".repeat(15))), 400),
+        (asking(&"<a/>".repeat(255)), 400),
+        (asking(&format!("<a xmlns='{}'/>", "n".repeat(2_048))), 400),
+        (asking(&" ".repeat(64 << 10)), 413),
+        (format!("<!DOCTYPE propfind [<!ENTITY e 'x'>]>{}", asking("&e;")), 400),
+        ("<!-- nothing -->".into(), 400),
+    ] {
+        server.send("PROPFIND /d", &body, status).await;
+    }
+    server.send("PROPFIND /d | depth: infinity | x-litmus: 1", "", 403).await;
+    assert!(
+        server.send("PROPFIND /", &asking("<quota-available-bytes/>"), 207).await.contains("4711")
+    );
+}
+
+#[tokio::test]
+async fn names_times_and_ranges_come_back() {
+    let server = Server::start().await;
+    let path = "/d/%23%3F%25%3B%26%3C";
+    server.send(&format!("PUT {path} | x-oc-mtime: 86400"), "01234", 201).await;
+    server.send("PUT /d/late | x-oc-mtime: 999999999999999", "", 201).await;
+    let date = "Sat, 03 Jan 1970 00:00:00 GMT";
+    let update = format!(
+        "<propertyupdate xmlns='DAV:'><set><prop><Win32LastModifiedTime xmlns='urn:schemas-microsoft-com:'>{date}\
+         </Win32LastModifiedTime></prop></set></propertyupdate>"
+    );
+    server.send("PROPPATCH /d/a", &update, 207).await;
+    let listing = server.send("PROPFIND /d", "", 207).await;
+    assert!([path, date, "02 Jan 1970"].iter().all(|it| listing.contains(it)), "{listing}");
+    for (header, status, content) in [
+        ("range: bytes=1-2", 206, "12"),
+        ("range: bytes=-2", 206, "34"),
+        ("range: bytes=5-", 416, ""),
+        ("range: bytes=0-0,2-2", 200, "01234"),
+        ("range: bytes=0-18446744073709551615", 200, "01234"),
+        ("if-modified-since: Fri, 02 Jan 1970 00:00:00 GMT", 304, ""),
+        ("if-modified-since: Sat, 03 Jan 1970 00:00:00 GMT", 200, "01234"),
+    ] {
+        assert_eq!(server.send(&format!("GET {path} | {header}"), "", status).await, content);
+    }
+}
+
+#[tokio::test]
+async fn overwriting_a_folder_keeps_its_other_files() {
+    let server = Server::start().await;
+    server.send("MKCOL /e", "", 201).await;
+    server.send("PUT /e/b", "moved", 201).await;
+    server.send("MOVE /e/b | destination: /dav/d", "", 409).await;
+    server.send("MOVE /e | destination: /dav/d | overwrite: F", "", 412).await;
+    server.send("MOVE /e | destination: /dav/d", "", 204).await;
+    server.send("PROPFIND /e", "", 404).await;
+    assert_eq!(server.send("GET /d/a", "", 200).await, "old");
+    assert_eq!(server.send("GET /d/b", "", 200).await, "moved");
+}
+
+#[tokio::test]
+async fn a_folder_without_a_marker_outlives_its_last_file() {
+    let server = Server::start().await;
+    server.files.delete_file("/d/", None).await.unwrap();
+    server.send("DELETE /d/a", "", 204).await;
+    server.send("PUT /d/a", "new", 201).await;
+}

@@ -14,7 +14,6 @@ use crate::{
     spellings,
 };
 use althing_capsules::{Attributes, Change, WHOLE, camera::is_transient, moves::FileMove};
-use althing_protocol::Kind;
 use futures::{FutureExt, TryStreamExt};
 use s3s::{S3ErrorCode as Code, dto};
 use std::time::SystemTime;
@@ -130,30 +129,17 @@ async fn link(
     attributes: Attributes,
 ) -> Answer<Option<Change>> {
     let Call { capsules, context, .. } = call;
-    let is_original = from.is_raw || object.capsule.transforms.is_empty();
-    if to.is_raw || !(is_original || capsules.has_policy_of(&object.found, &to.path).await?) {
+    if to.is_raw {
         return Ok(None);
     }
-    let copied = if object.found.is_old() {
-        capsules.copy_of(context, object.found.clone(), &to.path, Some(attributes)).await
-    } else {
-        capsules.copy(context, &from.path, &to.path, Some(attributes)).await
-    };
-    match copied {
-        // The caller may be allowed to read the transformed result but not the original.
-        Err(error) if error.kind == Kind::Denied && !is_original => Ok(None),
-        copied => Ok(Some(copied?)),
-    }
+    Ok(capsules.link_copy(context, &object.found, from.is_raw, &to.path, Some(attributes)).await?)
 }
 
 /// Protects the original from a lossy copy, since clients rename, touch and move by copying. Rejects the copy if the
 /// destination has the same policy; otherwise arranges for the next delete of the source to be rejected.
 pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> Answer<()> {
-    if source.found.is_lossless(&source.measure) {
+    if call.capsules.admit_result_copy(&source.found, &source.measure, &to.path).await? {
         return Ok(());
-    }
-    if !call.capsules.has_policy_of(&source.found, &to.path).await? {
-        return Ok(call.capsules.mark_copy(&source.found, true).await?);
     }
     let reason = "the copy would contain the transformed file instead of the original; copy";
     Err(refusal(&source.capsule.path, reason))

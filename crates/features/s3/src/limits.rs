@@ -28,8 +28,6 @@ pub(crate) const UPLOAD_IDLE_MAX: Duration = Duration::from_hours(24);
 pub(crate) const COMPLETION_AGE_MAX: Duration = Duration::from_hours(1);
 /// Maximum cached `CompleteMultipartUpload` responses per node.
 pub(crate) const COMPLETIONS_MAX: usize = 4_096;
-/// Maximum names that one token spells in another Unicode form than the realm.
-pub(crate) const SPELLINGS_MAX: usize = 4_096;
 /// Maximum tags per object.
 pub(crate) const TAGS_MAX: usize = 10;
 /// Maximum tag key length, in UTF-16 code units as in S3.

@@ -13,12 +13,14 @@
 pub mod api;
 mod call;
 mod camera;
+mod cleanups;
 mod drive;
 mod files;
 mod limits;
 mod locks;
 mod methods;
 mod passwords;
+mod recent;
 mod reply;
 mod request;
 mod saves;

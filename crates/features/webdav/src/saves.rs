@@ -9,8 +9,8 @@
 //!   move it aside, then the same              the first move is a copy and a deletion
 //! ```
 //!
-//! Each step decides from the files and the trash alone, so the steps may reach different members. All paths must be in
-//! their stored spelling.
+//! Each step decides from the files and the trash alone, so the steps may reach different members. But links are handed on
+//! only if this member saw the device open the document. All paths must be in their stored spelling.
 
 use crate::drive::Drive;
 use althing_capsules::{
@@ -49,7 +49,7 @@ pub(crate) struct Put<'a> {
 }
 
 /// Commits a put, and returns its log index, unless a camera folder has this file already.
-pub(crate) async fn put(drive: &Drive, put: Put<'_>) -> Result<Option<u64>> {
+pub(crate) async fn put(drive: &Drive, put: Put<'_>, was_opened: bool) -> Result<Option<u64>> {
     let Drive { capsules, context, .. } = drive;
     let Put { path, received, attributes, mut revision, mut evidence } = put;
     let mut change = capsules.seal(context, received, attributes).await?.noting_litter(received)?;
@@ -59,39 +59,51 @@ pub(crate) async fn put(drive: &Drive, put: Put<'_>) -> Result<Option<u64>> {
         revision = Some(index);
         evidence = Some(Evidence::Edited);
     }
-    if let Some(evidence) = evidence {
+    if was_opened && let Some(evidence) = evidence {
         change = capsules.as_save(context, change, path, evidence).await?;
     }
     let delivery = Delivery { if_revision: revision, ..Delivery::default() };
     Ok(capsules.deliver(context, change, delivery).await?.require_stored(path)?.index)
 }
 
-/// Moves a file. The file at `to` must not have been deleted to make room.
-pub(crate) async fn move_file(drive: &Drive, from: &str, to: &str, replace: bool) -> Result<()> {
+/// How a move treats the file at its destination.
+#[derive(Clone, Copy)]
+pub(crate) struct Destination {
+    pub(crate) replace: bool,
+    /// Whether the device has opened that file, and so may be bringing its next version.
+    pub(crate) was_opened: bool,
+}
+
+/// Moves a file. The one at its destination must not have been deleted to make room.
+pub(crate) async fn move_file(drive: &Drive, route: Route, target: Destination) -> Result<()> {
     let Drive { capsules, tree, context } = drive;
-    let route = Route { from: from.to_owned(), to: to.to_owned() };
+    let Route { from, to } = &route;
+    let replace = target.replace;
     if is_backup_of(to, from) && capsules.set_aside(context, &route, replace).await? {
         return Ok(());
     }
     if is_draft_of(from, to) && !capsules.changes_privacy(&route)? {
-        return publish(drive, &route, replace).await;
+        return publish(drive, &route, target).await;
     }
     let input = MoveInput { from: route.from, to: route.to, replace, ..MoveInput::default() };
     Arc::clone(tree).move_files(context.clone(), input).await.map(drop)
 }
 
 /// Gives a temporary file its document's name. If the document exists, only its content changes.
-async fn publish(drive: &Drive, route: &Route, replace: bool) -> Result<()> {
+async fn publish(drive: &Drive, route: &Route, target: Destination) -> Result<()> {
     let Drive { capsules, tree, context } = drive;
     let Route { from, to } = route;
     let removal = capsules.remove(context, from).await?;
     let returned = bring_back(drive, to, Successor::Draft(from.clone())).await?;
     let path = to.clone();
     let present = capsules.inspect(Freshness::Local, move |it, view| it.find(view, &path)).await?;
-    let change = if returned.is_some() || (replace && present.is_some()) {
-        let copy = capsules.copy(context, from, to, None).await?;
-        let save = capsules.as_save(context, copy, to, Evidence::Edited).await?;
-        save.and(removal).moving_file(from, to).expect(to, returned)
+    let change = if returned.is_some() || (target.replace && present.is_some()) {
+        let mut save = capsules.copy(context, from, to, None).await?;
+        if target.was_opened {
+            save = capsules.as_save(context, save, to, Evidence::Edited).await?;
+        }
+        let attached = tree.merge_draft(route.clone()).await?;
+        save.and(attached).and(removal).moving_file(from, to).expect(to, returned)
     } else {
         let renamed = capsules.rename(context, from, to).await?;
         renamed.and(tree.keep_id(route.clone()).await?).expect(to, Some(0))

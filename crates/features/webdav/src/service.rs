@@ -5,7 +5,7 @@ use crate::{
     call::Call,
     camera::Phone,
     drive::Drive,
-    files::Files,
+    files::{Activity, Device, Files},
     methods::{self, Method},
     reply::{self, Answer, Refusal},
     request::{Head, body},
@@ -25,6 +25,7 @@ use tokio::sync::OwnedSemaphorePermit;
 pub struct Service {
     capsules: Arc<Capsules>,
     tree: Arc<Tree>,
+    activity: Arc<Activity>,
 }
 
 /// A request that the node has admitted.
@@ -42,7 +43,12 @@ pub struct Admitted {
 impl Service {
     /// Creates a service for the files in `capsules`.
     pub fn new(capsules: &Arc<Capsules>, tree: &Arc<Tree>) -> Self {
-        Self { capsules: Arc::clone(capsules), tree: Arc::clone(tree) }
+        Self { capsules: Arc::clone(capsules), tree: Arc::clone(tree), activity: Arc::default() }
+    }
+
+    /// Call this before anything can refuse a request, since rclone follows even a refused put with a delete.
+    pub fn note_arrival(&self, head: &Parts) {
+        self.activity.cleanups.note(head);
     }
 
     /// Handles a request. The future is boxed so that it is compiled only in this crate.
@@ -55,14 +61,15 @@ impl Service {
         context: Context,
         request: Admitted,
     ) -> BoxFuture<'static, Result<Response>> {
-        let Self { capsules, tree } = self.clone();
+        let Self { capsules, tree, activity } = self.clone();
+        let device = Device { name: login.device.clone(), activity };
         let drive = Drive { capsules, tree, context: login.confine(context) };
         Box::pin(async move {
             let phone = match &login.camera {
                 Some(folder) => Some(Phone::check_in(&drive, &login.device, folder).await),
                 None => None,
             };
-            answer(Files::new(drive, phone), request).await
+            answer(Files::new(drive, device, phone), request).await
         })
     }
 }

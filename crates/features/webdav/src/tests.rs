@@ -1,6 +1,12 @@
 //! Tests single requests, above all the malformed ones.
 
-use crate::{Admitted, drive::Drive, files::Files, refuse, service::answer};
+use crate::{
+    Admitted,
+    drive::Drive,
+    files::{Device, Files},
+    refuse,
+    service::answer,
+};
 use althing_capsules::{Body, body_of};
 use althing_protocol::Error;
 use althing_test_host::{OWNER, TestHost, TestNode, context};
@@ -22,7 +28,8 @@ impl Server {
         let capsules = node.storing_capsules().await;
         let drive =
             Drive { tree: Tree::new(&capsules), capsules, context: context(&node.realm, OWNER) };
-        let server = Arc::new(Self { files: Files::new(drive, None), _node: node });
+        let device = Device { name: "laptop".into(), activity: Arc::default() };
+        let server = Arc::new(Self { files: Files::new(drive, device, None), _node: node });
         server.send("MKCOL /d", "", 201).await;
         server.send("PUT /d/a", "old", 201).await;
         server
@@ -166,4 +173,19 @@ async fn a_folder_without_a_marker_outlives_its_last_file() {
     server.files.delete_file("/d/", None).await.unwrap();
     server.send("DELETE /d/a", "", 204).await;
     server.send("PUT /d/a", "new", 201).await;
+}
+
+#[tokio::test]
+async fn a_device_lists_its_own_spelling_and_cannot_delete_by_the_other() {
+    let server = Server::start().await;
+    server.send("MKCOL /d/%C3%A4", "", 201).await;
+    server.send("PUT /d/%C3%BC", "old", 201).await;
+    server.send("PUT /d/u%CC%88", "new", 204).await;
+    server.send("MOVE /d/a | destination: /dav/d/a%CC%88/a", "", 201).await;
+    let listing = server.send("PROPFIND /d", "", 207).await;
+    for (stored, own) in [("/d/%C3%BC", "/d/u%CC%88"), ("/d/%C3%A4/", "/d/a%CC%88/")] {
+        assert!(listing.contains(own) && !listing.contains(stored), "{listing}");
+        server.send(&format!("DELETE {stored}"), "", 403).await;
+        server.send(&format!("DELETE {own}"), "", 204).await;
+    }
 }

@@ -60,7 +60,7 @@ impl Capsules {
     pub fn reattach(&self, view: &View, from: &str, to: &str) -> Result<Change> {
         let head = key(from, HEAD);
         let revision = kv::revision(view, &head)?;
-        let mut change = removal(view, from)?.and(removal(view, to)?).expect(&head, Some(revision));
+        let change = removal(view, from)?.and(removal(view, to)?).expect(&head, Some(revision));
         let (Some(keys), Some(owner)) = (self.keyring.get(view)?, kv::get(view, from)?) else {
             return Ok(change);
         };
@@ -78,6 +78,19 @@ impl Capsules {
                  `althing file cp` copies only the file"
             )));
         }
+        Ok(change.and(self.copy_attached(view, from, to, names)?))
+    }
+
+    /// The change that copies the attached keys with these `names` from one path to another. Blocks.
+    pub fn copy_attached(
+        &self,
+        view: &View,
+        from: &str,
+        to: &str,
+        names: Vec<String>,
+    ) -> Result<Change> {
+        let mut change = Change::default();
+        let Some(keys) = self.keyring.get(view)? else { return Ok(change) };
         for name in names {
             let old = key(from, &name);
             let new = key(to, &name);

@@ -1,7 +1,8 @@
 //! Marks capsules that were copied lossily, as transform output only. Such a copy may be the first half of a move.
 
-use crate::{Capsules, Change, FilePath, Found, json};
-use althing_protocol::{Hash, Result};
+use crate::{Attributes, Capsules, Change, FilePath, Found, Measure, json};
+use althing_operations::Context;
+use althing_protocol::{Hash, Kind, Result};
 use althing_realm::{Freshness, kv, now_us};
 use std::{ops::ControlFlow, sync::Arc};
 
@@ -18,6 +19,49 @@ fn keys(found: &Found) -> [String; 3] {
 }
 
 impl Capsules {
+    /// Builds a change that links the original of `source` at `to`, if the copy then reads like the source. Returns
+    /// `None` if the transformed bytes must be copied. `is_raw` says that the client has named the original.
+    pub async fn link_copy(
+        self: &Arc<Self>,
+        context: &Context,
+        source: &Found,
+        is_raw: bool,
+        to: &str,
+        attributes: Option<Attributes>,
+    ) -> Result<Option<Change>> {
+        let is_original = is_raw || source.show(context).transforms.is_empty();
+        if !is_original && !self.has_policy_of(source, to).await? {
+            return Ok(None);
+        }
+        let copied = if source.is_old() {
+            self.copy_of(context, source.clone(), to, attributes).await
+        } else {
+            self.copy(context, source.path(), to, attributes).await
+        };
+        match copied {
+            // The caller may be allowed to read the transformed result but not the original.
+            Err(error) if error.kind == Kind::Denied && !is_original => Ok(None),
+            copied => copied.map(Some),
+        }
+    }
+
+    /// Whether the transformed bytes of `source` may be copied to `to`. Clients rename, touch and move by copying, so a
+    /// lossy copy is refused under the same policy, and elsewhere marks the source against the delete that may follow.
+    pub async fn admit_result_copy(
+        self: &Arc<Self>,
+        source: &Found,
+        measure: &Measure,
+        to: &str,
+    ) -> Result<bool> {
+        if source.is_lossless(measure) {
+            return Ok(true);
+        }
+        if self.has_policy_of(source, to).await? {
+            return Ok(false);
+        }
+        self.mark_copy(source, true).await.map(|()| true)
+    }
+
     /// Marks `found` after a lossy copy, or clears the marker after a lossless one.
     pub async fn mark_copy(self: &Arc<Self>, found: &Found, is_lossy: bool) -> Result<()> {
         let keys = keys(found);

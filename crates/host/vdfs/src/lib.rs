@@ -13,6 +13,7 @@
 //! Out of scope: running extensions, HTTP and chunks.
 
 pub mod api;
+mod drafts;
 mod entry;
 mod events;
 mod feature;

@@ -51,6 +51,7 @@ async fn answer(
     let (head, body) = request.into_parts();
     let body = Lingering::of(body);
     check_is_not_from_page(&head.headers)?;
+    host.features.webdav.note_arrival(&head);
     let login = match host.features.passwords.authenticate(&head.headers, source).boxed().await {
         Err(error) if error.kind == Kind::Denied => {
             let challenge = [(header::WWW_AUTHENTICATE, CHALLENGE)];

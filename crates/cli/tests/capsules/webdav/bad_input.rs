@@ -32,6 +32,24 @@ fn a_broken_upload_leaves_the_old_version_and_no_new_file() {
 }
 
 #[test]
+fn rclones_delete_after_a_failed_put_leaves_the_old_version() {
+    const RCLONE: &str = "User-Agent: rclone/v1.60.1";
+    let (house, ann) = house_with_file("old");
+    let status = |request: &str| ann.send(request, &[RCLONE], "").status;
+    // This member has seen nothing of a run whose put died with another.
+    assert_eq!(status("DELETE /docs/a"), 403);
+
+    house.put("/docs/b", "unwanted");
+    assert_eq!(status("PROPFIND /docs/"), 207);
+    let upload = ann.begin_chunked("PUT /docs/a", &[RCLONE, "X-Expected-Entity-Length: 8"]);
+    assert_eq!(finish(upload, "4\r\nhalf\r\n0\r\n\r\n"), Some(400));
+    assert_eq!(status("DELETE /docs/a"), 403);
+    assert_eq!(ann.does("GET /docs/a", &[], "").body, "old");
+    assert_eq!(status("DELETE /docs/b"), 204);
+    assert_eq!(status("DELETE /docs/a"), 204);
+}
+
+#[test]
 fn xml_has_limits_and_no_entities() {
     const FIND: &str = "<propfind xmlns='DAV:'><prop><x>@</x></prop></propfind>";
     const PATCH: &str =

@@ -128,6 +128,7 @@ fn rclone_brings_back_names_contents_empty_folders_and_times() {
 
     // The size stays, so only the time reveals this edit.
     laptop.make_file("dot.", 7, 900_000_000);
+    laptop.house.put("/tree/surplus", "the sync deletes this");
     laptop.rclone(UPLOAD);
     laptop.rclone("move :webdav:tree :webdav:moved");
     laptop.rclone("copy :webdav:moved back --create-empty-src-dirs");

@@ -81,6 +81,8 @@ fn guesses_are_slowed_but_a_stale_device_locks_nobody_out() {
     assert_eq!(status(&right, "GET /docs/a"), 200);
     let guess = |number: u32| Device::signing_in(&house.user, "ann", &number.to_string());
     assert!((0..20).any(|number| status(&guess(number), "GET /docs/a") == 429));
+    let unseen = device(&house.user, &house.json("--token-file ben password new laptop"));
+    assert_eq!(status(&unseen, "GET /docs/a"), 200);
     assert_eq!(status(&right, "GET /docs/a"), 200);
 }
 

@@ -88,6 +88,7 @@ fn a_saved_document_keeps_its_entry_its_link_and_its_history() {
         let steps = steps.replace('@', &folder);
         share(&house, &path);
         let before = house.json(&format!("entry show {path}"));
+        ann.does(&format!("GET {path}"), &[], "");
         // The UUID is derived at the first save, and stored at the second.
         replay(&ann, &steps, "second");
         house.says(&format!("sidecar put {path} note paid"));
@@ -114,7 +115,7 @@ fn another_persons_edit_keeps_a_link_but_their_copy_ends_it() {
     let shows = |text| assert_eq!(guest_reads(&house, path).unwrap_or_default(), text);
     replay(&ben, "MOVE /docs/a.odt /docs/~WRL1.tmp; MOVE /docs/~WRL1.tmp /docs/a.odt", "");
     shows("original");
-    let etag = ben.does("HEAD /docs/a.odt", &[], "").header("etag");
+    let etag = ben.does("GET /docs/a.odt", &[], "").header("etag");
     ben.does("PUT /docs/a.odt", &[&format!("If-Match: {etag}")], "from GNOME");
     shows("from GNOME");
     let condition = format!("If: ({})", ben.lock(path));
@@ -140,9 +141,37 @@ fn a_link_never_shows_another_photo_or_a_file_that_merely_took_the_name() {
         let path = format!("{folder}/{name}");
         ann.does(&format!("MKCOL {folder}"), &[], "");
         share(&house, &path);
+        ann.does(&format!("GET {path}"), &[], "");
         replay(&ann, &steps.replace('@', &folder).replace("a.txt", name), "another");
         assert_eq!(guest_reads(&house, &path), None, "{name}: {steps}");
         assert_eq!(trashed(&house, &folder), [path], "{name}: {steps}");
+    }
+}
+
+#[test]
+fn saving_over_a_document_without_opening_it_ends_its_link() {
+    let (house, ann) = house_with_ann();
+    for (client, steps) in SAVES {
+        let folder = format!("/{client}");
+        let path = format!("{folder}/a.txt");
+        share(&house, &path);
+        ann.does(&format!("HEAD {path}"), &[], "");
+        replay(&ann, &steps.replace('@', &folder), "unrelated");
+        assert_eq!(guest_reads(&house, &path), None, "{client}");
+    }
+}
+
+#[test]
+fn a_temporary_file_brings_its_sidecars_along() {
+    let (house, ann) = house_with_ann();
+    for (path, name) in [("/d/a.txt", "old"), ("/d/a.tmp", "new")] {
+        house.put(path, name);
+        house.says(&format!("sidecar put {path} {name} {name}"));
+        house.says(&format!("sidecar put {path} both {name}"));
+    }
+    ann.does("MOVE /d/a.tmp /d/a.txt", &[], "");
+    for (name, text) in [("old", "old"), ("new", "new"), ("both", "new")] {
+        assert_eq!(house.says(&format!("sidecar get /d/a.txt {name}")), text);
     }
 }
 

@@ -3,7 +3,7 @@
 use super::bearer;
 use crate::http::{basic, send, signed};
 use althing_capsules::path::decomposed;
-use althing_harness::{User, until};
+use althing_harness::User;
 use althing_testing::PATIENCE;
 use data_encoding::BASE64_NOPAD;
 use image::{ImageFormat, Rgb, RgbImage};
@@ -308,12 +308,9 @@ impl Probe<'_> {
     /// Returns the response's status.
     fn dav(&mut self, line: &str) -> u16 {
         let headers = basic(&self.credentials["login"]) + "depth: 1\r\n";
-        // All devices sign in at once from one address, which the node may take for guessing.
-        until("the node checks the password", || {
-            let answer = read(send(self.hosts[0], line, &headers, b""), "");
-            self.note(line, &answer);
-            answer.split(' ').nth(1)?.parse::<u16>().ok().filter(|status| *status != 429)
-        })
+        let answer = read(send(self.hosts[0], line, &headers, b""), "");
+        self.note(line, &answer);
+        answer.split(' ').nth(1).expect(line).parse().unwrap()
     }
 
     fn reads_any(&self) -> bool {

@@ -1,10 +1,11 @@
 //! Tests that each token sees the keys as it has spelled them.
 
 use super::{BUCKET, OWNER, Server, WRITER, code};
-use crate::{limits::SPELLINGS_MAX, list, place::Place, spellings};
+use crate::{list, place::Place, spellings};
 use althing_capsules::{
     Change,
     path::{composed, decomposed},
+    spelling::SPELLINGS_MAX,
 };
 use althing_protocol::{Result, limits::TXN_OPS_MAX};
 use s3s::dto;

@@ -1,9 +1,9 @@
 //! Copies files. As in S3, a copy reads like its source, unless it has other transforms.
 
 use super::Files;
-use crate::{drive::Drive, reply::except};
+use crate::drive::Drive;
 use althing_capsules::{Announced, Attributes, Change, Found, WHOLE};
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Error, Result};
 use futures::FutureExt;
 
 impl Files {
@@ -24,37 +24,26 @@ impl Files {
     pub(crate) async fn copy_file(&self, source: &Found, to: &str, replace: bool) -> Result<()> {
         let Drive { capsules, context, .. } = &self.drive;
         self.refuse_phone("copy")?;
-        let is_original = source.show(context).transforms.is_empty();
-        let reads_alike = is_original || capsules.has_policy_of(source, to).await?;
-        let mut linked = None;
-        if reads_alike {
-            // The caller may be allowed to read the transformed file, but not the original.
-            let tolerated: &[Kind] = if is_original { &[] } else { &[Kind::Denied] };
-            linked = except(
-                tolerated,
-                capsules.copy_of(context, source.clone(), to, None).boxed().await,
-            )?;
-        }
+        let linked = capsules.link_copy(context, source, false, to, None).boxed().await?;
         let is_linked = linked.is_some();
         let change = match linked {
             Some(change) => change,
-            None => self.copy_result(source, to, reads_alike).boxed().await?,
+            None => self.copy_result(source, to).boxed().await?,
         };
         capsules.note_private_copy(context, source, to)?;
         capsules.commit(context, change.expect(to, (!replace).then_some(0))).await?;
-        if is_linked && !is_original {
+        if is_linked && !source.show(context).transforms.is_empty() {
             capsules.mark_copy(source, false).await?;
         }
         Ok(())
     }
 
     /// Stores the transformed bytes. Clients also move by a copy and a delete, which must not lose the original.
-    async fn copy_result(&self, source: &Found, to: &str, reads_alike: bool) -> Result<Change> {
+    async fn copy_result(&self, source: &Found, to: &str) -> Result<Change> {
         let Drive { capsules, context, .. } = &self.drive;
         let capsule = source.show(context);
         let measure = capsules.measure(source).await?;
-        let is_lossy = !source.is_lossless(&measure);
-        if is_lossy && reads_alike {
+        if !capsules.admit_result_copy(source, &measure, to).await? {
             return Err(Error::denied(format!(
                 "file {}: the copy would contain the transformed file instead of the original; ask an owner to copy it",
                 capsule.path
@@ -66,9 +55,6 @@ impl Files {
             Announced { size: Some(measure.size), attributes: attributes.clone(), upload: None };
         let body = capsules.read(context, source, WHOLE).await?;
         let received = capsules.receive(context, to, false, announced, body).await?;
-        if is_lossy {
-            capsules.mark_copy(source, true).await?;
-        }
         let change = capsules.seal(context, &received, attributes).await?;
         Ok(change.expect(&capsule.path, Some(capsule.revision)))
     }

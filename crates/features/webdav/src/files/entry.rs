@@ -32,7 +32,7 @@ impl FileTime {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
-    /// In its stored spelling. A folder's path ends with a slash.
+    /// In its stored spelling, except that listings use the device's. A folder's path ends with a slash.
     pub(crate) path: String,
     pub(crate) size: u64,
     pub(crate) modified: SystemTime,

@@ -23,6 +23,7 @@ impl Files {
     pub(crate) async fn children(&self, path: &str) -> Result<BoxStream<'static, Result<Entry>>> {
         let folder = FolderPath::new(path);
         let ways = self.ways_in(&folder).await?;
+        let respelled = self.spellings().of_children(&folder).await?;
         let shown: BTreeSet<_> = ways.keys().cloned().collect();
         let mut first = Page::default();
         if self.may("list", &folder) {
@@ -44,7 +45,11 @@ impl Files {
         let listed = listed.try_filter(move |entry| {
             future::ready(!entry.path.ends_with("//") && !shown.contains(&entry.path))
         });
-        Ok(stream_of(ways.into_values().collect()).chain(listed).boxed())
+        let respell = move |entry: Entry| match respelled.get(&entry.path) {
+            Some(path) => Entry { path: path.clone(), ..entry },
+            None => entry,
+        };
+        Ok(stream_of(ways.into_values().collect()).chain(listed).map_ok(respell).boxed())
     }
 
     async fn page(&self, folder: &FolderPath, after: String) -> Result<Page> {

@@ -4,11 +4,13 @@
 //! function says otherwise, paths here have their stored spelling and no trailing slash, so the root is empty.
 
 mod copy;
+mod device;
 mod entrances;
 mod entry;
 mod listing;
 mod write;
 
+pub(crate) use device::{Activity, Device};
 pub(crate) use entry::{Entry, FileTime};
 
 use crate::{
@@ -32,6 +34,7 @@ pub(crate) struct Files {
     pub(crate) drive: Drive,
     /// For lookups. Checking the password has just brought this node up to date.
     pub(crate) local: Drive,
+    device: Device,
     phone: Option<Phone>,
 }
 
@@ -55,9 +58,9 @@ impl Place {
 }
 
 impl Files {
-    pub(crate) fn new(drive: Drive, phone: Option<Phone>) -> Self {
+    pub(crate) fn new(drive: Drive, device: Device, phone: Option<Phone>) -> Self {
         let context = Context { read: Freshness::Local, ..drive.context.clone() };
-        Self { local: Drive { context, ..drive.clone() }, drive, phone }
+        Self { local: Drive { context, ..drive.clone() }, drive, device, phone }
     }
 
     /// If a file and a folder share the name, a trailing slash selects the folder.

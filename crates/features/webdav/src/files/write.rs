@@ -5,10 +5,12 @@ use crate::{
     drive::Drive,
     reply::except,
     request::parent_of,
-    saves::{self, Put},
+    saves::{self, Destination, Put},
 };
 use althing_capsules::{
-    Announced, Attributes, FolderPath, Found, Received, body_of, moves::MoveInput, need,
+    Announced, Attributes, FolderPath, Found, Received, body_of,
+    moves::{MoveInput, Route},
+    need,
 };
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, Result};
@@ -23,7 +25,9 @@ impl Files {
             phone.put(put.received, put.attributes).boxed().await?;
             return Ok(self.file(path).await.ok().and_then(|place| place.entry?.etag));
         }
-        let Some(index) = saves::put(&self.drive, put).boxed().await? else { return Ok(None) };
+        let index = saves::put(&self.drive, put, self.has_opened(path)).boxed().await?;
+        let Some(index) = index else { return Ok(None) };
+        self.note_opened(path);
         let mut context = self.drive.context.clone();
         context.read = Freshness::AtLeast(index);
         let found = self.drive.capsules.open(&context, path, false).await.ok();
@@ -100,7 +104,15 @@ impl Files {
     pub(crate) async fn move_file(&self, from: &str, to: &str, replace: bool) -> Result<()> {
         match &self.phone {
             Some(phone) => phone.move_file(from, to).boxed().await,
-            None => saves::move_file(&self.drive, from, to, replace).boxed().await,
+            None => {
+                let route = Route { from: from.to_owned(), to: to.to_owned() };
+                let target = Destination { replace, was_opened: self.has_opened(to) };
+                saves::move_file(&self.drive, route, target).boxed().await?;
+                if self.has_opened(from) {
+                    self.note_opened(to);
+                }
+                Ok(())
+            }
         }
     }
 

@@ -42,6 +42,10 @@ pub(crate) async fn transfer(mut call: Call, method: Method) -> Answer<Response>
         check_may_displace(&call, old).await?;
     }
     let to = &target.path;
+    let slash = if source.is_folder() { "/" } else { "" };
+    files
+        .remember_spelling(&format!("{to}{slash}"), &format!("{}{slash}", destination.bare))
+        .await?;
     let work = match (method, source.is_folder()) {
         (Method::Move, false) => files.move_file(&place.path, to, replace).boxed(),
         (Method::Move, true) => files.move_folder(&place.path, to, replace).boxed(),

@@ -39,6 +39,7 @@ pub(crate) async fn put(mut call: Call, body: Body) -> Answer<Response> {
     // Somebody may have locked the file during the upload.
     call.locks = Locks::new(call.files.local.clone());
     call.rehearse(call.snapshot(), String::new()).await?;
+    call.files.remember_spelling(&call.place.path, &call.head.path.bare).await?;
     let revision = call.expected_revision();
     let evidence = saves::evidence(&call.head.headers);
     let put = Put { path: &call.place.path, received: &received, attributes, revision, evidence };
@@ -112,9 +113,10 @@ pub(crate) async fn delete(call: Call) -> Answer<Response> {
         );
     }
     call.rehearse(call.snapshot(), String::new()).await?;
+    let guarded = call.files.guard_delete(&call.head, entry).await?;
     if !entry.is_folder() {
         let revision = call.expected_revision();
-        let deleted = call.files.delete_file(&entry.path, revision).await;
+        let deleted = call.files.delete_file(&entry.path, revision.or(guarded)).await;
         deleted.map_err(|error| Refusal::of_write(error, revision.is_some()))?;
     } else if call.head.text("depth").is_none_or(|it| it.eq_ignore_ascii_case("infinity")) {
         call.files.delete_folder(&call.place.path).await?;

@@ -1,4 +1,4 @@
-//! Limits how many different passwords one source may try.
+//! Limits how many different passwords one source may try at full speed.
 //!
 //! A device that keeps sending its revoked password counts once, so it does not lock out others at its address.
 
@@ -9,6 +9,8 @@ use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
 use std::time::{Duration, Instant};
 
+/// How long each further password waits for its check.
+pub(super) const DELAY: Duration = Duration::from_secs(2);
 const GUESSES_MAX: usize = 10;
 const WINDOW: Duration = Duration::from_secs(60);
 const SOURCES_MAX: usize = 1_024;
@@ -41,7 +43,7 @@ impl Guesses {
         if guesses.len() >= GUESSES_MAX {
             let seconds = (guesses[0].ends - now).as_secs() + 1;
             let message = format!(
-                "too many wrong passwords came from this address; try again in {seconds} s"
+                "the password is wrong, like too many from this address; check it, or make a new one"
             );
             return Err(Error::exhausted(message).retry_after_ms(seconds * 1_000));
         }

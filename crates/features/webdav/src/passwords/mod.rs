@@ -74,14 +74,20 @@ impl Passwords {
     /// Checks a request's Basic credentials. The read is linearizable, so no member accepts a revoked password.
     ///
     /// # Errors
-    /// `denied` for missing or wrong credentials; `exhausted` if `source` has tried too many.
+    /// `denied` for missing or wrong credentials; `exhausted` instead if `source` has tried too many.
     pub async fn authenticate(&self, headers: &HeaderMap, source: IpAddr) -> Result<Login> {
         let Credentials { user, password } = Credentials::of(headers).ok_or_else(refused)?;
         let id = password.id();
+        let mut refusal = None;
         if !self.store.is_unlocked(id) {
-            self.guesses.admit(source, id, Instant::now())?;
+            refusal = self.guesses.admit(source, id, Instant::now()).err();
         }
-        let unlocked = self.store.unlock(&password).await?.ok_or_else(refused)?;
+        if refusal.is_some() {
+            // A guesser may share its address with the household, as behind a proxy. So the check is only delayed.
+            tokio::time::sleep(guesses::DELAY).await;
+        }
+        let unlocked = self.store.unlock(&password).await?;
+        let unlocked = unlocked.ok_or_else(|| refusal.unwrap_or_else(refused))?;
         self.guesses.forgive(source, id);
         let device = &unlocked.device;
         if user != device.person || !self.signers()?.sign_in(&unlocked.key) {

@@ -5,11 +5,13 @@
 //! the writes that bypass this, and [`twins`] finds the names that are stored in two spellings nevertheless.
 
 mod guard;
+mod memory;
 mod names;
 mod twins;
 
 pub(crate) use guard::check_file;
 pub use guard::{check_keys, may_reject_keys};
+pub use memory::{Deletion, SPELLINGS_MAX, Spellings};
 pub use twins::Twin;
 pub(crate) use twins::{Candidates, PROBLEM, problems};
 

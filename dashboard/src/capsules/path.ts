@@ -43,6 +43,12 @@ export function marked(path: string, mark: string): string {
   return `${stem}-${mark}${path.slice(stem.length)}`;
 }
 
+/** Whether `path` is the name that an upload got because `wanted` was taken. */
+export function isMarked(path: string, wanted: string): boolean {
+  const mark = /-(\d{8}-\d{6}(-\d+)?)$/.exec(stemOf(path))?.[1];
+  return mark !== undefined && marked(wanted, mark) === path;
+}
+
 /** Jobs write thumbnails here. Each picture would come a second time. */
 export function isProcessed(path: string): boolean {
   return path.startsWith("/processed_photos/");

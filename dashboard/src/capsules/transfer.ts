@@ -4,9 +4,9 @@ import { Away, call, fetchOk, hasCause, isKind } from "../api.ts";
 import { readPiece } from "../bytes.ts";
 import type { Input, Operation, Output } from "../operations.ts";
 import { localTime } from "../words.ts";
-import { hashOf } from "./hash.ts";
 import { isMedia } from "./kinds.ts";
 import { addressOf, marked } from "./path.ts";
+import type { Twins } from "./twins.ts";
 
 const PIECE_BYTES = 1 << 20;
 /** A connection may die silently. The node keeps the part of the piece that has arrived. */
@@ -24,24 +24,26 @@ export class Transfer {
   leftOut: Delivered["left_out"] = null;
   /** Whether to store the file even if its camera folder has received it before. */
   again = false;
+  private isCompared = false;
   /** Bytes that the node has. */
   sent = 0;
   /** Whether the node was asked to write the capsule. From then on, stopping may come too late. */
   mayBeWritten = false;
+  /** A write that seemed lost can still arrive, from a member that the page has left. */
+  private hasAskedToWrite = false;
 
   constructor(
     readonly file: File,
     readonly wanted: string,
+    private readonly twins: Twins,
   ) {
     this.path = wanted;
   }
 
   /** Sends the missing bytes and creates the capsule. After an error, the next call resumes. */
   async run(signal: AbortSignal, onProgress: () => void): Promise<void> {
-    this.leftOut = null;
-    const found = await this.findPath(signal);
-    if (found === "present") this.leftOut = "present";
-    if (found !== "free") return;
+    if (!this.isCompared) await this.compare(signal);
+    if (this.leftOut || (await this.findPath()) === "written") return;
     this.mayBeWritten = false;
     const { size, type } = this.file;
     const id = { path: this.path, upload: this.name };
@@ -55,6 +57,7 @@ export class Transfer {
     const times = isMedia({ path: this.path, content_type: type }) && { mtime };
     signal.throwIfAborted();
     this.mayBeWritten = true;
+    this.hasAskedToWrite = true;
     onProgress();
     const delivered = await this.write({
       path: this.path,
@@ -78,15 +81,27 @@ export class Transfer {
     }
   }
 
+  private async compare(signal: AbortSignal): Promise<void> {
+    const twin = await this.twins.of(this.file, signal);
+    // The list may be an hour old, and a person who reads "already there" may delete their own copy.
+    const stat = twin && (await lookUp("query:capsule.stat.v1", { path: twin.path }));
+    if (twin?.hash && stat?.capsule.hash === twin.hash && !(await isLost(twin.path, twin.hash))) {
+      this.path = twin.path;
+      this.leftOut = "present";
+    }
+    this.isCompared = true;
+  }
+
+  private async isWritten(): Promise<boolean> {
+    const stat = await lookUp("query:capsule.stat.v1", { path: this.path });
+    return stat?.capsule.metadata[UPLOAD] === this.name;
+  }
+
   /** Phones give every photo the same name. With a counter, the 900th photo would take 900 questions. */
-  private async findPath(signal: AbortSignal): Promise<"free" | "written" | "present"> {
+  private async findPath(): Promise<"free" | "written"> {
     const time = stamp(new Date());
     for (let turn = 1; await lookUp("query:kv.get.v1", { key: this.path }); turn += 1) {
-      const there = (await lookUp("query:capsule.stat.v1", { path: this.path }))?.capsule;
-      // A write that seemed lost can still arrive, from a member that the page has left.
-      if (there?.metadata[UPLOAD] === this.name) return "written";
-      if (there?.size === this.file.size && there.hash === (await hashOf(this.file, signal)))
-        return "present";
+      if (this.hasAskedToWrite && (await this.isWritten())) return "written";
       this.path = marked(this.wanted, turn === 1 ? time : `${time}-${turn}`);
     }
     return "free";
@@ -107,6 +122,10 @@ export class Transfer {
     }
     this.sent += piece.size;
   }
+}
+
+async function isLost(path: string, hash: string): Promise<boolean> {
+  return (await lookUp("query:camera.check.v1", { path, hash }))?.is_lost === true;
 }
 
 /** The latest answer, or null if the item does not exist. */

@@ -6,6 +6,7 @@ import { Cell } from "../cell.ts";
 import { asError, sleep } from "../live.ts";
 import { server } from "../moving/server.ts";
 import { Transfer } from "./transfer.ts";
+import { Twins } from "./twins.ts";
 
 export const UPLOADS_MAX = 1_000;
 /** A conflict passes if the node has restarted, or another writer took the path. Other conflicts stay. */
@@ -34,8 +35,9 @@ export function addUploads(folder: string, files: File[]): boolean {
     state === "left-out" ? isWorking : state !== "done",
   );
   if (open.length + files.length > UPLOADS_MAX) return false;
+  const twins = new Twins(folder);
   const added = files.map((file): Upload => {
-    const transfer = new Transfer(file, folder + file.name);
+    const transfer = new Transfer(file, folder + file.name, twins);
     return { transfer, state: "waiting", error: null, stop: new AbortController() };
   });
   uploads.value = [...open, ...added];
@@ -51,6 +53,7 @@ export function retry(upload: Upload): void {
 /** Stores a file that its camera folder has left out. */
 export function addAgain(upload: Upload): void {
   upload.transfer.again = true;
+  upload.transfer.leftOut = null;
   upload.transfer.sent = 0;
   upload.transfer.mayBeWritten = false;
   retry(upload);

@@ -5,6 +5,7 @@ import { isDenied } from "../api.ts";
 import { isMedia } from "../capsules/kinds.ts";
 import { nameIn } from "../capsules/path.ts";
 import { useSelection } from "../capsules/selection.ts";
+import { CameraOffer } from "../components/capsules/camera-offer.tsx";
 import { FileList } from "../components/capsules/file-list.tsx";
 import { FolderItem } from "../components/capsules/folder-item.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
@@ -80,6 +81,7 @@ function Contents({ folder, after, isTimeline = false }: Props) {
   const { selection, begin } = useSelection();
   // The view decides the buttons, and they must not move under a finger.
   if (listing === null && answer.error === null) return null;
+  const inbox = isTimeline && folder === "/" ? PHOTOS : folder;
   const switcher = !isTimeline && (isGrid || pictures > 0 || listing?.next) && (
     <button
       type="button"
@@ -93,13 +95,14 @@ function Contents({ folder, after, isTimeline = false }: Props) {
     <>
       <Toolbar
         folder={folder}
-        inbox={isTimeline && folder === "/" ? PHOTOS : folder}
+        inbox={inbox}
         isGrid={isGrid}
         isEmpty={(listing?.capsules.length ?? 0) + folders.length === 0}
         isSelecting={selection !== null}
         select={isGrid || capsules.length > 0 ? (selection?.end ?? begin) : undefined}
       />
       <UploadList />
+      <CameraOffer folder={inbox} />
       {isGrid ? (
         <Gallery folder={folder} isTimeline={isTimeline} selection={selection}>
           {switcher}

@@ -3,8 +3,8 @@
 use crate::prelude::*;
 use althing_capsules::{
     api::{
-        CAMERA_ADD, CAMERA_DISMISS, CAMERA_LIST, CAMERA_PUT, CAMERA_REMOVE, CameraDismissInput,
-        CameraFolderInput, CameraPutInput,
+        CAMERA_ADD, CAMERA_DISMISS, CAMERA_LIST, CAMERA_PUT, CAMERA_REMOVE, CAMERA_RESEND,
+        CameraDismissInput, CameraFolderInput, CameraPutInput,
     },
     camera::{CameraClient, CameraFolder, Delivered},
 };
@@ -31,6 +31,11 @@ pub(crate) enum Command {
     #[command(visible_alias = "rm")]
     Remove {
         /// The folder
+        folder: String,
+    },
+    /// Have the phones send all deleted photos again; moved and hidden ones stay out
+    Resend {
+        /// The camera folder
         folder: String,
     },
     /// Stop reporting a phone as silent, until it has connected again
@@ -61,6 +66,13 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
                 format!("{} is an ordinary folder; a sync can now delete its files", input.folder)
             })
         }
+        Command::Resend { folder } => {
+            let input = CameraFolderInput { folder };
+            remote.send(CAMERA_RESEND, &input).await?;
+            context.out.show(&input, || {
+                format!("{} accepts its deleted photos again; now run the backup app", input.folder)
+            })
+        }
         Command::Dismiss { device } => {
             let input = CameraDismissInput { device };
             remote.send(CAMERA_DISMISS, &input).await?;
@@ -78,7 +90,12 @@ fn row(camera: &CameraFolder) -> Vec<String> {
     }
     let describe = |client: &CameraClient| {
         let mark = if client.dismissed { " (dismissed)" } else { "" };
-        format!("{} {}{mark}", client.device, time(client.seen_us))
+        let device = &client.device;
+        match client.failing_since_us {
+            Some(since_us) => format!("{device} fails to upload since {}", time(since_us)),
+            None if client.has_connected => format!("{device} {}{mark}", time(client.seen_us)),
+            None => format!("{device} never{mark}"),
+        }
     };
     vec![folder, camera.clients.iter().map(describe).collect::<Vec<_>>().join(", ")]
 }

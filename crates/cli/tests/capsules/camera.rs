@@ -101,3 +101,26 @@ fn a_private_camera_folder_shows_others_nothing() {
     assert!(records.contains("/contents/"), "{records}");
     assert!(!records.contains("secret") && !records.contains("kept"), "{records}");
 }
+
+#[test]
+fn what_was_hidden_or_deleted_before_stays_out() {
+    let house = with_roll();
+    house.says(INGEST);
+    tidy(&house);
+    house.says("camera add /photos/cam");
+    house.says("file put roll /photos/cam");
+    assert_eq!(photos(&house), ["2026/sorted.jpg", "destroyed.jpg", "kept.jpg"]);
+}
+
+#[test]
+fn a_phone_is_listed_by_the_names_of_its_password() {
+    let house = with_roll();
+    house.says("password new pixel --camera /photos/cam --shared");
+    house.says(&format!("{AS_ANN} password new pixel --camera /photos/cam --shared"));
+    let passwords = house.json("password list");
+    let listed = house.says("camera list");
+    for (at, person) in ["ann", "local"].into_iter().enumerate() {
+        assert_eq!(passwords["passwords"][at]["person"], person);
+        assert!(listed.contains(&format!(" {person}/pixel never")), "{listed}");
+    }
+}

@@ -14,6 +14,14 @@ pub(crate) fn client(call: &Call) -> SyncClient {
     SyncClient::new(&call.context, None)
 }
 
+/// Passes on the `outcome` of receiving an upload, and notes a failure.
+pub(crate) async fn noting_failure<T>(call: &Call, place: &Place, outcome: Result<T>) -> Result<T> {
+    if outcome.is_err() {
+        call.capsules.note_failed_upload(&client(call), &place.path).boxed().await;
+    }
+    outcome
+}
+
 async fn seen(call: &Call, place: &Place) -> Result<Seen> {
     if !call.capsules.is_in_camera_folder(&place.path)? {
         return Ok(Seen::Actual);

@@ -2,6 +2,7 @@
 
 use crate::{
     attributes::timestamp,
+    camera,
     functions::Call,
     get::Object,
     place::Place,
@@ -130,6 +131,7 @@ impl Write {
         let sender = Sender::SyncClient { device: None, spelled: self.place.sent.clone() };
         let delivery = Delivery { sender, again, if_revision: self.revision, client_signs: false };
         let delivered = call.capsules.deliver(&call.context, change, delivery).await;
+        let delivered = camera::noting_failure(call, &self.place, delivered).await;
         self.explain(call, delivered).await
     }
 

@@ -48,7 +48,7 @@ pub(crate) async fn source(
         // A camera folder has stored the caller's upload under another name.
         from = Place { path: object.found.path().into(), is_raw: from.is_raw, sent: None };
     }
-    call.capsules.note_copy_by_client(&camera::client(call), &from.path, &to.path)?;
+    call.capsules.note_copy_by_client(&camera::client(call), &object.found, &to.path).await?;
     Ok(CopySource { from, object, turn })
 }
 

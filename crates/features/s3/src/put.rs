@@ -1,7 +1,7 @@
 //! Writing an object.
 
 use crate::{
-    attributes,
+    attributes, camera,
     conditions::{Conditions, Write},
     functions::Call,
     notes::Notes,
@@ -116,7 +116,8 @@ pub(crate) async fn store(
     let size = payload.claimed_length();
     let body = payload.watch(body);
     let announced = Announced { size, attributes: attributes.clone(), upload: None };
-    let received = capsules.receive(context, &place.path, place.is_raw, announced, body).await?;
+    let received = capsules.receive(context, &place.path, place.is_raw, announced, body).await;
+    let received = camera::noting_failure(call, place, received).await?;
     let digests = payload.verify()?;
     attributes.etag.get_or_insert_with(|| digests.etag());
     Ok((capsules.seal(context, &received, attributes).await?, digests))

@@ -140,8 +140,8 @@ class Credentials(NamedTuple):
 class Node:
     """A process of `althing up` or `althing join`. It ends with the tests."""
 
-    def __init__(self, *command: str, **settings: str) -> None:
-        self.home = folder()
+    def __init__(self, *command: str, home: str = "", **settings: str) -> None:
+        self.home = Path(home) if home else folder()
         self.data = self.home / "data"
         self.env = {
             "HOME": str(self.home),

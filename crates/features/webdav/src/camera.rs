@@ -35,6 +35,10 @@ impl Phone {
         Self { drive: drive.clone(), device: device.into(), client, folder: folder.clone() }
     }
 
+    pub(crate) async fn note_failed_upload(&self) {
+        self.drive.capsules.note_failed_upload(&self.client, &self.folder).await;
+    }
+
     /// What a stat of a file must report. For a download, see [`Seen::into_file`].
     pub(crate) async fn sees(&self, path: &str) -> Result<Seen> {
         self.drive.capsules.seen_by_client(&self.client, path).await

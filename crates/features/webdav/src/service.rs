@@ -69,7 +69,12 @@ impl Service {
                 Some(folder) => Some(Phone::check_in(&drive, &login.device, folder).await),
                 None => None,
             };
-            answer(Files::new(drive, device, phone), request).await
+            let uploader = phone.clone().filter(|_| request.head.method == http::Method::PUT);
+            let answered = answer(Files::new(drive, device, phone), request).await;
+            if let Some(phone) = uploader.filter(|_| answered.is_err()) {
+                phone.note_failed_upload().await;
+            }
+            answered
         })
     }
 }

@@ -42,6 +42,8 @@ use althing_operations::{Nothing, Op};
 pub const CAMERA_ADD: Op<CameraFolderInput, Nothing> = Op::new("action:camera.add.v1");
 /// Makes a camera folder an ordinary one.
 pub const CAMERA_REMOVE: Op<CameraFolderInput, Nothing> = Op::new("action:camera.remove.v1");
+/// Asks for a camera folder's deleted files again.
+pub const CAMERA_RESEND: Op<CameraFolderInput, Nothing> = Op::new("action:camera.resend.v1");
 /// Lists the camera folders.
 pub const CAMERA_LIST: Op<Nothing, CameraFolders> = Op::new("query:camera.list.v1");
 /// Predicts whether a camera folder would leave a file out.

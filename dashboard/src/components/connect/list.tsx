@@ -53,12 +53,17 @@ function DeviceItem({ listed, camera }: { listed: Device; camera: CameraFolder |
           Sends to <a href={to.capsule(`${folder}/`)}>{plain(folder)}</a>
         </small>
       )}
-      {client && (
+      {client?.has_connected && (
         <small>
           Last contact: <Ago ms={client.seen_us / 1_000} />, to within an hour
         </small>
       )}
-      {camera && !client && <small>Has not connected yet</small>}
+      {camera && !client?.has_connected && <small>Has not connected yet</small>}
+      {client?.failing_since_us && (
+        <small class="problem">
+          Its uploads have failed since <Time ms={client.failing_since_us / 1_000} />
+        </small>
+      )}
     </Revocable>
   );
 }

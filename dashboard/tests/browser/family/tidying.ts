@@ -19,7 +19,6 @@ export function tidying(family: Family): void {
     // All have one size, and take more than one piece to hash.
     const photo = (second: number) =>
       Buffer.concat([placeAt(`2020:01:01 00:00:0${second}`), Buffer.alloc(1 << 20)]);
-    await family.node.call("action:camera.add.v1", { folder: "/again" });
     await family.put("/again/a.jpg", photo(1));
     await family.put("/again/renamed.jpg", photo(2));
     await family.put("/again/c.jpg", photo(9));
@@ -36,10 +35,11 @@ export function tidying(family: Family): void {
   });
 
   test("a photo that has left a camera folder returns only on purpose", async (t) => {
-    await family.node.call("action:camera.add.v1", { folder: "/roll" });
-    await family.put("/roll/a.jpg", PHOTO);
-    await family.node.run("file", "rm", "/roll/a.jpg");
     const page = await family.phoneOf("ben", t, "#/files/roll/");
+    await choose(page, [["a.jpg", PHOTO]]);
+    await press(page, "Make it a camera folder");
+    await page.getByText("is now a camera folder.").waitFor();
+    await family.node.run("file", "rm", "/roll/a.jpg");
     await choose(page, [["renamed.jpg", PHOTO]]);
     await page.getByText("0 of 1 file added, 1 left out.").waitFor();
     assert.deepEqual(await family.tree("/roll/"), []);

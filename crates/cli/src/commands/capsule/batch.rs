@@ -148,7 +148,7 @@ impl Summary {
             let files = counted(self.left_out.len() as u64, "file");
             lines.push(format!(
                 "left out {files} that somebody has moved or deleted from the camera folder; --again adds them"
-));
+            ));
         }
         lines.join("\n")
     }

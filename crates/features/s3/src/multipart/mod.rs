@@ -8,7 +8,7 @@ pub(crate) use complete::complete;
 pub(crate) use uploads::Uploads;
 
 use crate::{
-    attributes, copy,
+    attributes, camera, copy,
     functions::Call,
     limits::PART_NUMBER_MAX,
     notes::checksum_type,
@@ -148,7 +148,8 @@ async fn store(
     let size = payload.claimed_length();
     let body = payload.watch(body);
     let announced = Announced { size, attributes: plan.attributes, upload: Some(name.id.clone()) };
-    let content = call.capsules.receive_part(&call.context, &place.path, announced, body).await?;
+    let content = call.capsules.receive_part(&call.context, &place.path, announced, body).await;
+    let content = camera::noting_failure(call, &place, content).await?;
     let part = Arc::new(Part {
         content,
         digests: payload.verify()?,

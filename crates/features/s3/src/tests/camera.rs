@@ -4,9 +4,9 @@ use super::{BUCKET, DAY_SECONDS, OWNER, Server, WRITER, code};
 use crate::{body, conditions::Conditions, copy, delete, get, multipart, place::Place, put};
 use althing_capsules::{Announced, Attributes, body_of, camera::Delivery};
 use althing_context::{Feature, Problem};
-use althing_protocol::Kind;
+use althing_protocol::{Error, Kind, SYS, sys, v1};
 use althing_realm::now_us;
-use futures::TryStreamExt;
+use futures::{StreamExt, TryStreamExt, stream};
 use s3s::dto;
 use serde_json::json;
 
@@ -208,4 +208,47 @@ async fn a_silent_phone_is_a_problem_until_it_is_dismissed() {
     // A listing alone counts as a check-in.
     server.shown_to(WRITER, "").await;
     assert_eq!(server.problems_in(8).await.len(), 1);
+}
+
+#[tokio::test]
+async fn failing_uploads_are_a_problem_until_one_succeeds() {
+    let server = Server::with_camera().await;
+    let call = server.call(WRITER);
+    let place = Place::new(BUCKET, "a.jpg");
+    let body = stream::iter([Err(Error::invalid("cut off"))]).boxed();
+    assert!(
+        put::store(&call, &place, Attributes::default(), Default::default(), body).await.is_err()
+    );
+    server.send("a.jpg", "").await;
+    assert!(server.problems_in(0).await.is_empty());
+    assert!(format!("{:?}", server.problems_in(2).await).contains("uploads"));
+    server.send("a.jpg", "photo").await;
+    assert!(server.problems_in(2).await.is_empty());
+
+    let folder = althing_capsules::FolderPath::new("/box");
+    call.capsules.expect_phone(&call.context, "pixel", folder).await.unwrap();
+    assert!(format!("{:?}", server.problems_in(2).await).contains("never connected"));
+}
+
+#[tokio::test]
+async fn a_person_who_cannot_be_told_has_the_upload_stored() {
+    const DROPPER: u8 = 3;
+    let server = Server::with_camera().await;
+    server.send("a.jpg", "photo").await;
+    server.tidy_away("a.jpg").await;
+    let call = server.call(DROPPER);
+    let grant = v1::Grant {
+        subject: format!("key:{}", call.context.caller.key),
+        program: SYS.into(),
+        method: "put".into(),
+        prefix: format!("/{BUCKET}").into(),
+        ..v1::Grant::default()
+    };
+    server.node.submit(sys::grant(&grant)).await;
+    let place = Place::new(BUCKET, "a.jpg");
+    let body = body_of("photo".into());
+    let (change, _) =
+        put::store(&call, &place, Attributes::default(), Default::default(), body).await.unwrap();
+    call.capsules.deliver(&call.context, change, Delivery::default()).await.unwrap();
+    assert_eq!(server.get(OWNER, "a.jpg", None).await, "photo");
 }

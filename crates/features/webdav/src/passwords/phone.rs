@@ -34,6 +34,7 @@ impl Setup<'_> {
             // The old folder would report the phone as silent.
             capsules.forget_camera_client(self.context.caller.key, &input.device).await?;
         }
+        capsules.expect_phone(self.context, &input.device, FolderPath::new(&folder)).await?;
         Ok(folder)
     }
 

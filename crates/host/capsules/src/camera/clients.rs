@@ -1,10 +1,10 @@
-//! When each sync client was last heard from, and the problem of one that has gone silent.
+//! When each sync client was last heard from, and the problem of one that is silent or fails.
 
 use super::{
     folders::{Camera, Memory},
     sealed,
 };
-use crate::{Capsules, Change, access::may, path::RESERVED};
+use crate::{Capsules, Change, FolderPath, access::may, path::RESERVED};
 use althing_context::{Problem, records::Record};
 use althing_operations::{Context, text::shell_word};
 use althing_protocol::{PublicKey, Result, TOKEN_ROLE};
@@ -18,6 +18,8 @@ const HOUR_US: u64 = 3_600_000_000;
 /// A check-in is a log entry, so requests that change nothing renew it only this often.
 const RENEWAL_US: u64 = HOUR_US;
 const SILENT_DAYS_MAX: u64 = 7;
+/// The time for a first connection, or for an upload to succeed after one has failed.
+const GRACE_US: u64 = 24 * HOUR_US;
 
 /// A request's caller as a sync client.
 #[derive(Clone)]
@@ -65,10 +67,18 @@ impl Identity {
 pub struct CameraClient {
     /// `PERSON/DEVICE` for a phone, or the name of an S3 token.
     pub device: String,
-    /// When it last connected, to within an hour, in microseconds since the Unix epoch.
+    /// When it last connected or else was set up, to within an hour, in microseconds since the Unix epoch.
     pub seen_us: u64,
     /// Whether its silence is no problem. This ends when it connects again.
     pub dismissed: bool,
+    /// False for a phone that has only been set up.
+    pub has_connected: bool,
+    /// When an upload first failed, if none has succeeded since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failing_since_us: Option<u64>,
+    /// The public key of the token with which the client ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
 }
 
 impl Record for CameraClient {
@@ -79,18 +89,36 @@ impl Record for CameraClient {
 impl CameraClient {
     /// Everybody sees the same problems, so this names neither a file nor the folder.
     fn problem(&self, id: &str, now_us: u64) -> Option<Problem> {
-        let days = now_us.saturating_sub(self.seen_us) / (24 * HOUR_US);
-        if self.dismissed || days < SILENT_DAYS_MAX {
+        if self.dismissed {
             return None;
         }
-        let problem = Problem::new(
-            PROBLEMS.replace('*', id),
-            format!("The phone {} has stopped sending photos", self.device),
-            format!("It has not connected for {days} days, so newer photos have no backup here."),
-            "Open its backup app while it is at home. If the phone is away or no longer used, dismiss this.",
-        );
+        let silent_us = now_us.saturating_sub(self.seen_us);
+        let days = silent_us / (24 * HOUR_US);
+        let id = PROBLEMS.replace('*', id);
+        let open_app = "Open its backup app while it is at home. If the phone is away or no longer used, dismiss this.";
+        let problem = if !self.has_connected && silent_us >= GRACE_US {
+            let title = format!("The phone {} has never connected", self.device);
+            Problem::new(id, title, "It was set up, but its photos have no backup here.", open_app)
+                .since(self.seen_us)
+        } else if days >= SILENT_DAYS_MAX {
+            let title = format!("The phone {} has stopped sending photos", self.device);
+            let detail = format!(
+                "It has not connected for {days} days, so newer photos have no backup here."
+            );
+            Problem::new(id, title, detail, open_app).since(self.seen_us)
+        } else {
+            let since_us =
+                self.failing_since_us.filter(|it| now_us.saturating_sub(*it) >= GRACE_US)?;
+            Problem::new(
+                id,
+                format!("The uploads of the phone {} fail", self.device),
+                "It connects, but newer photos have no backup here.",
+                "Check that the house has free space, and read the error in the backup app.",
+            )
+            .since(since_us)
+        };
         let command = format!("althing camera dismiss {}", shell_word(&self.device));
-        Some(problem.since(self.seen_us).command(command))
+        Some(problem.command(command))
     }
 }
 
@@ -117,26 +145,107 @@ impl Memory<'_> {
         sealed::get(self.view, &self.keys, &self.client_key(camera, client))
     }
 
-    /// The clients of `camera`, each with its id.
+    /// The clients of `camera`, each with its id, except those whose token has ended.
     pub(super) fn clients(&self, camera: &Camera) -> Result<Vec<(String, CameraClient)>> {
         let prefix = camera.clients_prefix();
+        let (grants, now_us) = self.capsules.realm.grants()?;
+        let lasts = |client: &CameraClient| {
+            let key = client.key.as_ref().and_then(|key| key.parse::<PublicKey>().ok());
+            key.is_none_or(|key| grants.names(&key, now_us))
+        };
         let mut clients = Vec::new();
         for (id, stored) in kv::below(self.view, &prefix)? {
             let key = format!("{prefix}{id}");
             let client = sealed::open::<CameraClient>(&self.keys, key.as_bytes(), &stored.value)?;
-            clients.extend(client.map(|client| (id, client)));
+            clients.extend(client.filter(lasts).map(|client| (id, client)));
         }
         Ok(clients)
     }
 
     pub(super) fn check_in(&self, camera: &Camera, client: &SyncClient) -> Result<Change> {
-        let device = client.name();
-        let record = CameraClient { device, seen_us: now_us(), dismissed: false };
+        self.check_in_with(camera, client, |_| ())
+    }
+
+    fn check_in_with(
+        &self,
+        camera: &Camera,
+        client: &SyncClient,
+        edit: impl FnOnce(&mut CameraClient),
+    ) -> Result<Change> {
+        let (grants, granted_us) = self.capsules.realm.grants()?;
+        let key = client.caller.key;
+        let known = self.client(camera, &client.identity())?;
+        let mut record = CameraClient {
+            device: client.name(),
+            seen_us: now_us(),
+            dismissed: false,
+            has_connected: true,
+            failing_since_us: known.and_then(|known| known.failing_since_us),
+            key: grants.names(&key, granted_us).then(|| key.to_string()),
+        };
+        edit(&mut record);
         sealed::put(&self.keys, &self.client_key(camera, &client.identity()), &record)
+    }
+
+    fn is_failing(&self, camera: &Camera, client: &SyncClient) -> Result<bool> {
+        Ok(self.client(camera, &client.identity())?.is_some_and(|it| it.failing_since_us.is_some()))
+    }
+
+    /// Builds the change that notes a successful upload to `path`.
+    pub(super) fn end_failure(&self, client: &SyncClient, path: &str) -> Result<Change> {
+        match self.cameras.of(path) {
+            Some(camera) if self.is_failing(camera, client)? => {
+                self.check_in_with(camera, client, |it| it.failing_since_us = None)
+            }
+            _ => Ok(Change::default()),
+        }
     }
 }
 
 impl Capsules {
+    /// Notes that the caller has set up the phone `device`, so that it is a problem if that never connects.
+    pub async fn expect_phone(
+        self: &Arc<Self>,
+        context: &Context,
+        device: &str,
+        folder: FolderPath,
+    ) -> Result<()> {
+        let client = SyncClient::new(context, Some(device));
+        let change =
+            self.recall(Freshness::Linearizable, move |memory| match memory.cameras.of(&folder) {
+                Some(camera) if memory.client(camera, &client.identity())?.is_none() => {
+                    memory.check_in_with(camera, &client, |it| it.has_connected = false)
+                }
+                _ => Ok(Change::default()),
+            });
+        self.commit_as_node(change.await?).await
+    }
+
+    /// Notes that a sync client's upload to `path` has failed. Does nothing outside camera folders.
+    pub async fn note_failed_upload(self: &Arc<Self>, client: &SyncClient, path: &str) {
+        if !self.is_in_camera_folder(path).unwrap_or(false) {
+            return;
+        }
+        let client = client.clone();
+        let path = path.to_owned();
+        let change = self.recall(Freshness::Local, move |memory| {
+            let Some(camera) = memory.cameras.of(&path) else { return Ok(Change::default()) };
+            let is_news = match memory.client(camera, &client.identity())? {
+                Some(known) => known.failing_since_us.is_none(),
+                None => may(&client, "put", &path),
+            };
+            if !is_news {
+                return Ok(Change::default());
+            }
+            memory.check_in_with(camera, &client, |it| it.failing_since_us = Some(it.seen_us))
+        });
+        let written = async { self.commit_as_node(change.await?).await };
+        // Check-ins then fail too, so the phone is reported as silent.
+        if let Err(error) = written.await {
+            tracing::debug!(%error, "a phone's failed upload was not recorded");
+        }
+    }
+
     /// Notes that the caller, a phone, has connected. That makes it a sync client of the camera folder `folder`.
     pub async fn check_in_phone(self: &Arc<Self>, client: &SyncClient, folder: &str) {
         self.write_check_ins(client, folder, true).await;
@@ -155,7 +264,11 @@ impl Capsules {
             let mut change = Change::default();
             for camera in memory.cameras.folders.iter().filter(|it| it.overlaps(&prefix)) {
                 let is_due = match memory.client(camera, &client.identity())? {
-                    Some(it) => it.dismissed || now_us().abs_diff(it.seen_us) > RENEWAL_US,
+                    Some(it) => {
+                        it.dismissed
+                            || !it.has_connected
+                            || now_us().abs_diff(it.seen_us) > RENEWAL_US
+                    }
                     None => own.is_some_and(|own| own.id == camera.id),
                 };
                 if is_due {
@@ -210,7 +323,8 @@ impl Capsules {
                 for (id, client) in memory.clients(camera)? {
                     if client.device == device {
                         let key = camera.clients_prefix() + &id;
-                        let client = CameraClient { dismissed: true, ..client };
+                        let client =
+                            CameraClient { dismissed: true, failing_since_us: None, ..client };
                         change = change.and(sealed::put(&memory.keys, &key, &client)?);
                     }
                 }

@@ -53,10 +53,25 @@ pub(super) fn sent_hash(record: &Record) -> &str {
     record.details.sent.as_ref().map_or(&record.details.hash, |(hash, _)| hash)
 }
 
-#[derive(Serialize, Deserialize)]
-struct ContentReceipt {
+#[derive(PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ContentReceipt {
     /// Where the file was stored.
-    path: String,
+    pub(super) path: String,
+    pub(super) id: uuid::Uuid,
+    pub(super) hash: String,
+    /// Whether somebody has asked for the deleted file to be sent again.
+    pub(super) is_wanted: bool,
+}
+
+impl ContentReceipt {
+    pub(super) fn new(path: &str, record: &Record) -> Self {
+        Self {
+            path: path.into(),
+            id: record.details.id,
+            hash: sent_hash(record).into(),
+            is_wanted: false,
+        }
+    }
 }
 
 impl records::Record for ContentReceipt {
@@ -65,7 +80,7 @@ impl records::Record for ContentReceipt {
 }
 
 impl Camera {
-    fn content_key(&self, keys: &Keys, hash: &str, path: Option<&str>) -> String {
+    pub(super) fn content_key(&self, keys: &Keys, hash: &str, path: Option<&str>) -> String {
         let identity = format!("{} {hash} {}", self.id, path.unwrap_or_default());
         format!("{}contents/{}", self.base(), sealed::segment(keys, &identity))
     }
@@ -90,7 +105,7 @@ impl Cameras {
     ) -> Result<Change> {
         match self.receipt_key(keys, path, record) {
             Some(key) if kv::revision(view, &key)? == 0 => {
-                sealed::put(keys, &key, &ContentReceipt { path: path.into() })
+                sealed::put(keys, &key, &ContentReceipt::new(path, record))
             }
             _ => Ok(Change::default()),
         }
@@ -137,12 +152,21 @@ impl Memory<'_> {
         record: &Record,
         verdict: &Verdict,
     ) -> Result<Change> {
-        match (verdict, self.cameras.receipt_key(&self.keys, wanted, record)) {
-            (Verdict::Store(slot), Some(key)) => {
-                sealed::put(&self.keys, &key, &ContentReceipt { path: slot.path.clone() })
-            }
-            _ => Ok(Change::default()),
+        let Some(path) = verdict.path() else { return Ok(Change::default()) };
+        let key_at = |path: &str| self.cameras.receipt_key(&self.keys, path, record);
+        let Some(key) = key_at(wanted).or_else(|| key_at(path)) else {
+            return Ok(Change::default());
+        };
+        let mut receipt = ContentReceipt::new(path, record);
+        if verdict.left_out().is_some()
+            && let Some(present) = self.capsules.find(self.view, path)?
+        {
+            receipt.id = present.record.details.id;
         }
+        if sealed::get::<ContentReceipt>(self.view, &self.keys, &key)?.as_ref() == Some(&receipt) {
+            return Ok(Change::default());
+        }
+        sealed::put(&self.keys, &key, &receipt)
     }
 
     /// Whether the caller may learn which content was at `path`. That would confirm a guess about a redacted file.
@@ -157,7 +181,11 @@ impl Memory<'_> {
         if !is_transient(wanted) && self.holds(&slot.path, hash)? {
             return Ok(Verdict::Present(slot.path));
         }
-        for earlier in self.earlier_paths(wanted, hash)? {
+        for receipt in self.content_receipts(wanted, hash)? {
+            if self.is_awaited(&receipt)? {
+                break;
+            }
+            let earlier = receipt.path;
             // What arrived in somebody else's private subfolder is none of the caller's business.
             if may(context, "get", &earlier) || !may(context, "get", wanted) {
                 let is_present = self.holds(&earlier, hash)?;
@@ -167,18 +195,18 @@ impl Memory<'_> {
         Ok(Verdict::Store(slot))
     }
 
-    /// Where the folder has stored this content. A surrounding camera folder may have received it on its behalf.
-    fn earlier_paths(&self, wanted: &str, hash: &str) -> Result<Vec<String>> {
-        let mut paths = Vec::new();
-        let Some(innermost) = self.cameras.of(wanted) else { return Ok(paths) };
+    /// The receipts for this content, innermost first. A surrounding camera folder may have received it on its behalf.
+    pub(super) fn content_receipts(&self, wanted: &str, hash: &str) -> Result<Vec<ContentReceipt>> {
+        let mut receipts = Vec::new();
+        let Some(innermost) = self.cameras.of(wanted) else { return Ok(receipts) };
         for camera in self.cameras.folders.iter().rev().filter(|it| it.contains(wanted)) {
             for path in [None, Some(wanted)] {
                 let key = camera.content_key(&self.keys, hash, path);
                 let receipt = sealed::get::<ContentReceipt>(self.view, &self.keys, &key)?;
-                paths.extend(receipt.map(|it| it.path).filter(|it| innermost.contains(it)));
+                receipts.extend(receipt.filter(|it| innermost.contains(&it.path)));
             }
         }
-        Ok(paths)
+        Ok(receipts)
     }
 
     pub(super) fn holds(&self, path: &str, hash: &str) -> Result<bool> {

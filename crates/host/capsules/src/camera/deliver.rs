@@ -7,7 +7,7 @@ use super::{
     names::{Name, NameReceipt},
 };
 use crate::{
-    Capsules, Change, Concluded,
+    Capsules, Change, Concluded, Found,
     access::{may, need},
     attached,
     put::Target,
@@ -93,6 +93,8 @@ struct Arrival {
 
 struct Plan {
     verdict: Verdict,
+    /// The copy for whose sake the upload is left out.
+    kept: Option<Found>,
     /// Whether the caller may learn the verdict.
     is_told: bool,
     /// Removes the empty file with which the client announced an upload that is left out.
@@ -134,8 +136,17 @@ impl Capsules {
             let arrival = Arc::new(Arrival::of(context, &change, delivery)?);
             // A file that came by another way gets its receipt when it leaves, which may be a moment ago.
             self.trash.fill(Freshness::Linearizable).await?;
+            self.records.catch_up(Freshness::Local).await?;
             let planned = Arc::clone(&arrival);
-            let plan = self.recall(Freshness::Local, move |memory| planned.plan(memory)).await?;
+            let mut plan = self.recall(Freshness::Local, move |it| planned.plan(it, None)).await?;
+            // With dedupe, receiving the upload has already put lost chunks back.
+            if let Some(kept) = plan.kept.take()
+                && !self.is_readable(&kept).await?
+            {
+                let planned = Arc::clone(&arrival);
+                plan =
+                    self.recall(Freshness::Local, move |it| planned.plan(it, Some(&kept))).await?;
+            }
             arrival.commit(self, change, plan).await
         };
         delivered.boxed()
@@ -157,7 +168,10 @@ impl Capsules {
             if !memory.may_know(&context, &path)? {
                 return Ok(None);
             }
-            Ok(memory.judge(&context, &path, &hash)?.left_out())
+            let verdict = memory.judge(&context, &path, &hash)?;
+            let kept = memory.kept_copy(&path, &hash, &verdict)?;
+            let is_lost = kept.is_some_and(|file| memory.capsules.is_lost(&file));
+            Ok(verdict.left_out().filter(|_| !is_lost))
         });
         predicted.await
     }
@@ -178,26 +192,35 @@ impl Arrival {
         Ok(Self { context, delivery, target, record, sent_bytes })
     }
 
-    fn plan(&self, memory: &Memory<'_>) -> Result<Plan> {
+    fn plan(&self, memory: &Memory<'_>, lost: Option<&Found>) -> Result<Plan> {
         let wanted = self.target.path.as_str();
-        let verdict = match self.delivery.sender {
+        let mut verdict = match self.delivery.sender {
             Sender::Person => self.judge_for_person(memory)?,
             Sender::SyncClient { .. } => self.judge_for_sync_client(memory)?,
         };
+        if let Some(lost) = lost {
+            verdict = Verdict::Store(memory.slot_for_lost(wanted, lost, &verdict)?);
+        }
+        let kept = memory.kept_copy(wanted, sent_hash(&self.record), &verdict)?;
         let mut receipts = memory.content_receipt(wanted, &self.record, &verdict)?;
         if let Sender::SyncClient { device, spelled } = &self.delivery.sender {
             let client = SyncClient::new(&self.context, device.as_deref());
             let receipt = NameReceipt { size: self.sent_bytes, ..NameReceipt::of(&self.record) };
             let name = Name { spelled: spelled.clone(), ..Name::new(wanted, Some(receipt)) };
             receipts = receipts.and(memory.name_receipt(&client, name, &verdict)?);
+            if self.sent_bytes > 0 {
+                receipts = receipts.and(memory.end_failure(&client, wanted)?);
+            }
         }
         let is_told = may(&self.context, "get", wanted);
-        Ok(Plan { verdict, is_told, cleanup: self.cleanup(memory)?, receipts })
+        Ok(Plan { verdict, kept, is_told, cleanup: self.cleanup(memory)?, receipts })
     }
 
     fn judge(&self, memory: &Memory<'_>) -> Result<Verdict> {
         let hash = sent_hash(&self.record);
-        let is_plain = self.delivery.sender == Sender::Person && is_transient(&self.target.path);
+        // A person who may not read cannot be told that the upload was left out.
+        let is_plain = self.delivery.sender == Sender::Person
+            && (is_transient(&self.target.path) || !may(&self.context, "get", &self.target.path));
         if self.delivery.again || is_plain || self.record.size() == 0 {
             return memory.slot(&self.target.path, hash).map(Verdict::Store);
         }
@@ -244,7 +267,7 @@ impl Arrival {
         plan: Plan,
     ) -> Result<Delivered> {
         let Self { context, delivery, target, .. } = self;
-        let Plan { verdict, is_told, cleanup, receipts } = plan;
+        let Plan { verdict, is_told, cleanup, receipts, .. } = plan;
         if delivery.if_revision.is_some() {
             // The condition would need this grant, and the answer must not depend on the verdict.
             context.allow(&need("get", &target.path)).await?;

@@ -171,6 +171,9 @@ impl Memory<'_> {
                     start = start.max(format!("{folder}{}", char::MAX));
                     (folder, Overlay::Folder)
                 }
+                (None, Some(receipt)) if self.is_due(&name.path, &receipt)? => {
+                    (shown, Overlay::Sent(Box::new(receipt.unfinished().show(shown))))
+                }
                 (None, Some(receipt)) => (shown, Overlay::Sent(Box::new(receipt.show(shown)))),
                 (None, None) => (shown, Overlay::Deleted),
             };

@@ -5,19 +5,16 @@ use super::{
     folders::{Camera, Cameras, Memory, covers},
     sealed,
 };
-use crate::{
-    Capsules, Change, FilePath, FolderPath, limits::CAMERA_FOLDERS_MAX, mount, path, record::Record,
-};
+use crate::{Capsules, FilePath, FolderPath, limits::CAMERA_FOLDERS_MAX, mount, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result, limits::TXN_OPS_MAX};
 use althing_realm::{
     Freshness,
     access::{ReadCheck, Visible, is_private},
-    kv,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
+use std::{collections::BTreeSet, sync::Arc};
 
 /// How often an edit of the list is tried while others edit it too.
 const ATTEMPTS_MAX: usize = 8;
@@ -32,6 +29,8 @@ pub struct CameraFolder {
     pub except: Vec<String>,
     /// The phones and S3 keys that send to it.
     pub clients: Vec<CameraClient>,
+    /// Whether the realm has files that cannot be read, so that a listed file may have to be sent again.
+    pub has_losses: bool,
 }
 
 impl CameraFolder {
@@ -41,35 +40,27 @@ impl CameraFolder {
     }
 }
 
-/// One transaction of receipts for the files that a folder already has.
-#[derive(Default)]
-struct Adoption {
-    change: Change,
-    next: Option<String>,
-}
-
 impl Capsules {
     /// Makes `folder` a camera folder, which remembers its present files too. Can be repeated. Checks no grants.
     ///
     /// # Errors
-    /// `invalid` for the root, a reserved path or a mount; `exhausted` if there are too many.
+    /// `invalid` for the root, a reserved path or a mount; `exhausted` if there are too many; `conflict` beside an older
+    /// member.
     pub async fn add_camera_folder(self: &Arc<Self>, folder: &FolderPath) -> Result<()> {
         path::check_is_free(&FilePath::parse(folder)?)?;
+        let cameras = self.cameras(&self.realm.local_view())?;
+        if cameras.of(folder).is_none_or(|camera| camera.folder != **folder) {
+            for member in self.realm.semantics_of_members().await? {
+                check_is_upgraded(member.id, member.votes, member.version.as_deref())?;
+            }
+        }
         let added = folder.clone();
         self.edit_cameras(move |memory, folders| {
             let camera = memory.new_camera(&added)?;
             add_within_limit(folders, camera)
         })
         .await?;
-        let mut next = Some(folder.to_string());
-        while let Some(start) = next {
-            let folder = folder.clone();
-            let batch = self.recall(Freshness::Linearizable, move |it| it.adopt(&folder, &start));
-            let batch = batch.await?;
-            self.commit_as_node(batch.change).await?;
-            next = batch.next;
-        }
-        Ok(())
+        self.adopt_files(folder).await
     }
 
     /// Makes `folder` an ordinary folder, and deletes its receipts. Checks no grants.
@@ -80,11 +71,10 @@ impl Capsules {
         let folder = folder.clone();
         let removed = self.edit_cameras(move |memory, folders| {
             let id = sealed::segment(&memory.keys, &folder);
-            let at = folders.iter().position(|camera| camera.id == id).ok_or_else(|| {
-                Error::not_found(format!(
-                    "{folder} is not a camera folder; `althing camera list` shows them"
-                ))
-            })?;
+            let at = folders
+                .iter()
+                .position(|camera| camera.id == id)
+                .ok_or_else(|| no_camera_folder(&folder))?;
             Ok(folders.remove(at))
         });
         let base = removed.await?.base();
@@ -103,10 +93,11 @@ impl Capsules {
         }
         let check = ReadCheck::of_list(&self.realm, context, "/")?;
         let folders = self.recall(Freshness::Local, move |memory| {
+            let has_losses = memory.capsules.records.index().census.has_losses();
             check.filter(&memory.cameras.folders, |it| it.folder.clone()).try_map(|camera| {
                 let except = check.filter(camera.except.clone(), String::clone).into();
                 let clients = memory.clients(camera)?.into_iter().map(|(_, it)| it).collect();
-                Ok(CameraFolder { folder: camera.folder.clone(), except, clients })
+                Ok(CameraFolder { folder: camera.folder.clone(), except, clients, has_losses })
             })
         });
         folders.await
@@ -153,6 +144,24 @@ impl Capsules {
     }
 }
 
+pub(super) fn no_camera_folder(folder: &FolderPath) -> Error {
+    Error::not_found(format!("{folder} is not a camera folder; `althing camera list` shows them"))
+}
+
+/// A silent learner passes, since it may be a laptop that is off for weeks.
+fn check_is_upgraded(member: u64, votes: bool, version: Option<&str>) -> Result<()> {
+    let obstacle = match version.and_then(|version| version.split('+').next()) {
+        Some("0.1.0" | "0.1.1") => {
+            "runs an older release, which lets a sync delete photos; upgrade it first"
+        }
+        None if votes => {
+            "is not responding, and may run an older release; start or remove it first"
+        }
+        _ => return Ok(()),
+    };
+    Err(Error::conflict(format!("the camera folder was not made: member {member} {obstacle}")))
+}
+
 fn add_within_limit(folders: &mut Vec<Camera>, camera: Camera) -> Result<()> {
     if folders.iter().any(|it| it.id == camera.id) {
         return Ok(());
@@ -187,28 +196,19 @@ impl Memory<'_> {
             since: self.view.applied().index,
         })
     }
-
-    fn adopt(&self, folder: &str, start: &str) -> Result<Adoption> {
-        let mut batch = Adoption::default();
-        kv::each(self.view, folder, Some(start), |key, stored| {
-            let Ok(path) = str::from_utf8(&key) else { return Ok(ControlFlow::Continue(())) };
-            if batch.change.txn.writes.len() == TXN_OPS_MAX {
-                batch.next = Some(path.into());
-                return Ok(ControlFlow::Break(()));
-            }
-            if let Ok(Some(record)) = Record::open(&self.keys, &key, &stored.value) {
-                let receipt = self.cameras.adopt(self.view, &self.keys, path, &record)?;
-                batch.change = std::mem::take(&mut batch.change).and(receipt);
-            }
-            Ok(ControlFlow::Continue(()))
-        })?;
-        Ok(batch)
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_older_member_or_a_silent_voter_prevents_a_camera_folder() {
+        assert!(check_is_upgraded(2, false, Some("0.1.1+5662a800")).is_err());
+        assert!(check_is_upgraded(2, true, None).is_err());
+        check_is_upgraded(2, false, None).unwrap();
+        check_is_upgraded(2, true, Some(env!("CARGO_PKG_VERSION"))).unwrap();
+    }
 
     #[test]
     fn only_new_folders_count_towards_the_limit() {

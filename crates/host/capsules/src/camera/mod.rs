@@ -5,15 +5,20 @@
 //!   contents   receipts by content, for everybody         deliver    decides and commits an upload
 //!   names      receipts by name, for one sync client      sync       that client's stats, renames and deletes
 //!   clients    check-ins, and phones that went silent     listing    its listings
+//!   losses     photos that must be sent again             copies     its moves, made of a copy and a delete
+//!   adopt      what a new camera folder remembers
 //! ```
 //!
 //! `docs/internals/capsules.md` explains the design.
 
+mod adopt;
 mod clients;
 mod contents;
+mod copies;
 mod deliver;
 mod folders;
 mod listing;
+mod losses;
 mod manage;
 mod names;
 mod sealed;
@@ -28,7 +33,6 @@ pub use listing::{Listed, Receipts, SyncPage};
 pub use manage::CameraFolder;
 pub use sync::{Seen, Sent};
 
-use crate::moves::RecentDestinations;
 use parking_lot::Mutex;
 use std::sync::Arc;
 
@@ -37,6 +41,4 @@ use std::sync::Arc;
 pub(crate) struct CameraState {
     folders: Mutex<Arc<Cameras>>,
     names: listing::NameCache,
-    /// By the source's path. S3 moves a file by a copy and a delete.
-    copied: RecentDestinations,
 }

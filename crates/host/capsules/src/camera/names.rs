@@ -67,6 +67,18 @@ impl NameReceipt {
         }
     }
 
+    /// Makes the client send the file again. If the name vanished, an app that syncs both ways would delete its copy.
+    pub(super) fn unfinished(self) -> Self {
+        Self {
+            size: self.size / 2,
+            hash: "0".repeat(64),
+            etag: "0".repeat(32),
+            metadata: BTreeMap::new(),
+            modified_us: 0,
+            ..self
+        }
+    }
+
     /// Describes the upload as if it were a file at `path`.
     pub(super) fn show(self, path: &str) -> Capsule {
         Capsule {
@@ -125,7 +137,7 @@ impl Memory<'_> {
         mut name: Name,
         verdict: &Verdict,
     ) -> Result<Change> {
-        let is_plain_file = verdict.left_out().is_none() && is_transient(&name.path);
+        let is_plain_file = verdict.path() == Some(name.path.as_str()) && is_transient(&name.path);
         match &mut name.receipt {
             Some(receipt) if receipt.size > 0 && !is_plain_file => {
                 receipt.stored = verdict.path().map(str::to_owned);

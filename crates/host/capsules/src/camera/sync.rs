@@ -94,20 +94,13 @@ impl Capsules {
             return Ok(Some(path.into()));
         }
         client.allow(&need("delete", path)).await?;
+        self.records.catch_up(Freshness::Linearizable).await?;
         let client = client.clone();
         let path = path.to_owned();
-        let plan = self.recall(Freshness::Linearizable, move |it| it.deletion(&client, &path));
+        let plan = self.recall(Freshness::Local, move |it| it.deletion(&client, &path));
         let Deletion { removed, receipts } = plan.await?;
         self.commit_as_node(receipts).boxed().await?;
         Ok(removed)
-    }
-
-    /// Notes a copy, so that [`Self::delete_for_client`] recognises the second half of a move.
-    pub fn note_copy_by_client(&self, client: &SyncClient, from: &str, to: &str) -> Result<()> {
-        if from != to && !is_transient(to) && self.is_in_camera_folder(from)? {
-            self.camera.copied.insert(client, from, to);
-        }
-        Ok(())
     }
 
     /// Shows a sync client its upload `from` at `to` as well, optionally with other metadata. The paths may be equal.
@@ -194,6 +187,10 @@ impl Memory<'_> {
     fn seen(&self, client: &SyncClient, path: &str) -> Result<Seen> {
         let Some(name) = self.name(client, path)? else { return Ok(Seen::Actual) };
         let Some(receipt) = name.receipt else { return Ok(Seen::Deleted) };
+        if self.is_due(path, &receipt)? {
+            let capsule = receipt.unfinished().show(path);
+            return Ok(Seen::Sent(Box::new(Sent { capsule, file: None })));
+        }
         let mut file = None;
         for place in receipt.stored.as_deref().into_iter().chain([path]) {
             let found = self.capsules.find(self.view, place)?;
@@ -233,11 +230,6 @@ impl Memory<'_> {
     fn hide(&self, client: &SyncClient, path: &str) -> Result<Change> {
         let spelled = self.name(client, path)?.and_then(|name| name.spelled);
         self.write_name(client, &Name { spelled, ..Name::new(path, None) })
-    }
-
-    fn was_copied(&self, client: &SyncClient, file: &Found) -> Result<bool> {
-        let copy = self.capsules.camera.copied.get(client, &file.path);
-        copy.map_or(Ok(false), |copy| self.holds(&copy, &file.record.details.hash))
     }
 
     /// `actual` is the real file at `from`, which need not be the one that the client means.

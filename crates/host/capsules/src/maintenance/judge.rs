@@ -52,6 +52,30 @@ impl Maintenance {
     }
 }
 
+impl Census {
+    /// Whether this node knows that the capsule cannot be read.
+    pub(crate) fn is_lost(&self, id: Uuid) -> bool {
+        self.damaged.contains_key(&id) || self.shape(id).is_some_and(|it| self.lacks_members(it))
+    }
+
+    pub(crate) fn has_losses(&self) -> bool {
+        !self.damaged.is_empty() || self.count(|shape| self.lacks_members(shape)) > 0
+    }
+
+    /// Notes that the whole capsule has just been read.
+    pub(crate) fn note_readable(&mut self, id: Uuid) {
+        if self.damaged.remove(&id).is_some() {
+            self.doubt(id);
+        }
+    }
+
+    fn lacks_members(&self, shape: &Shape) -> bool {
+        // The fleet is empty for a moment after a start.
+        !self.fleet.members.is_empty()
+            && state(&self.fleet, shape, &|member| self.fleet.is_there(member)) == State::Lost
+    }
+}
+
 /// Returns the health of capsules with `shape`, assuming that members matching `has` hold their parts.
 pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) -> State {
     let of = |layout: Option<&Layout>| {

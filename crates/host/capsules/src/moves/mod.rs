@@ -22,6 +22,5 @@ pub(crate) use audience::Audiences;
 pub use check::MoveCheck;
 pub(crate) use hiding::HidingState;
 pub use hiding::{Accompanied, CompanionFinder, FileMove};
-pub(crate) use recent::RecentDestinations;
 pub use route::Route;
 pub use step::{MoveFailure, MoveInput, MoveStep};

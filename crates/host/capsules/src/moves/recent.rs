@@ -9,7 +9,7 @@ const GENERATION_MAX: usize = 4_096;
 
 /// The paths that each caller's files went to most recently.
 #[derive(Default)]
-pub(crate) struct RecentDestinations(Mutex<Generations>);
+pub(super) struct RecentDestinations(Mutex<Generations>);
 
 #[derive(Default)]
 struct Generations {
@@ -18,7 +18,7 @@ struct Generations {
 }
 
 impl RecentDestinations {
-    pub(crate) fn insert(&self, context: &Context, file: &str, to: &str) {
+    pub(super) fn insert(&self, context: &Context, file: &str, to: &str) {
         let mut all = self.0.lock();
         if all.current.len() >= GENERATION_MAX {
             all.previous = std::mem::take(&mut all.current);
@@ -26,7 +26,7 @@ impl RecentDestinations {
         all.current.insert(key(context, file), to.to_owned());
     }
 
-    pub(crate) fn get(&self, context: &Context, file: &str) -> Option<String> {
+    pub(super) fn get(&self, context: &Context, file: &str) -> Option<String> {
         let key = key(context, file);
         let all = self.0.lock();
         all.current.get(&key).or_else(|| all.previous.get(&key)).cloned()

@@ -41,6 +41,14 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             with(capsules, remove),
         )
         .example(json!({"folder": "/photos/camera"})),
+        Operation::local_action(
+            api::CAMERA_RESEND,
+            "Has phones send a camera folder's deleted files again. Moved and hidden ones stay out.",
+            Requirement::of(Quantifier::All, SYS, &MANAGES).at_input("folder"),
+            writes,
+            with(capsules, resend),
+        )
+        .example(json!({"folder": "/photos/camera"})),
         Operation::query(
             api::CAMERA_LIST,
             "Lists the camera folders that the caller may list, with their phones.",
@@ -111,6 +119,15 @@ async fn remove(
     capsules.remove_camera_folder(&folder).await.map(|()| Nothing {})
 }
 
+async fn resend(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: CameraFolderInput,
+) -> Result<Nothing> {
+    let folder = input.managed_by(&context).await?;
+    capsules.ask_for_resend(&context, folder).await.map(|()| Nothing {})
+}
+
 /// The camera folders that the caller may list.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct CameraFolders {
@@ -142,6 +159,9 @@ pub struct CameraCheck {
     /// Why it would be left out. If this is absent, upload the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_out: Option<LeftOut>,
+    /// Whether the path has a file that is known to be unreadable.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_lost: bool,
 }
 
 async fn check(
@@ -149,10 +169,11 @@ async fn check(
     context: Context,
     input: CameraCheckInput,
 ) -> Result<CameraCheck> {
-    let path = FilePath::parse(&input.path)?.into();
+    let path: String = FilePath::parse(&input.path)?.into();
     let hash = blake3::Hash::from_hex(&input.hash)
         .map_err(|_| Error::invalid("hash: expected the 64 hexadecimal digits of a BLAKE3 hash"))?;
-    Ok(CameraCheck { left_out: capsules.predict_delivery(&context, path, hash.to_string()).await? })
+    let left_out = capsules.predict_delivery(&context, path.clone(), hash.to_string()).await?;
+    Ok(CameraCheck { left_out, is_lost: capsules.is_lost_at(path).await? })
 }
 
 /// A completed upload, which a camera folder may leave out.

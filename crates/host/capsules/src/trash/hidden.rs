@@ -5,10 +5,10 @@
 //!
 //! This is all that an ordinary folder remembers. A [camera folder](crate::camera) remembers every file, on every route.
 
-use super::Trash;
+use super::{Fate, Trash};
 use crate::record::Record;
 use althing_protocol::{Cause, Error, Hash, Result};
-use althing_realm::{Freshness, kv};
+use althing_realm::{Freshness, View, kv};
 use std::sync::Arc;
 
 /// Metadata field where `ingest` records a file's source machine, folder and original path. Preserved by moves.
@@ -25,7 +25,31 @@ pub(super) fn key(record: &Record) -> Option<String> {
     Some(format!("{HIDDEN}{}", Hash::of(format!("{source} {content}").as_bytes())))
 }
 
+impl Record {
+    /// Whether this file was ingested, and then moved to a private folder. Blocks.
+    pub(crate) fn was_hidden(&self, view: &View) -> Result<bool> {
+        key(self).map_or(Ok(false), |key| Ok(kv::revision(view, &key)? > 0))
+    }
+
+    /// The path from which this trashed record was hidden or deleted. `None` if it was overwritten. Blocks.
+    pub(crate) fn tidied_from(&self, view: &View) -> Result<Option<&str>> {
+        let Some(origin) = &self.details.origin else { return Ok(None) };
+        let is_tidied = match origin.fate {
+            Some(Fate::MovedTo(_)) => true,
+            Some(Fate::Overwritten) => false,
+            // Older releases record no fate.
+            None => kv::revision(view, &origin.path)? == 0,
+        };
+        Ok(is_tidied.then_some(origin.path.as_str()))
+    }
+}
+
 impl Trash {
+    /// Whether any ingested file was moved to a private folder. Blocks.
+    pub(crate) fn has_hidden(view: &View) -> Result<bool> {
+        Ok(kv::first(view, HIDDEN, HIDDEN.as_bytes())?.is_some())
+    }
+
     /// Rejects `record` if the same file was ingested earlier and then moved to a private folder.
     pub(crate) async fn refuse_hidden(self: &Arc<Self>, path: &str, record: &Record) -> Result<()> {
         let Some(key) = key(record) else { return Ok(()) };

@@ -114,7 +114,8 @@ impl Plan {
         }
         let held = held.remove(other.unwrap_or(&path));
         if self.is_in_camera(&path) {
-            let is_intact = held.is_some_and(|held| held.is_own && held.stamp == stamp.text());
+            let is_intact = !self.cameras.iter().any(|camera| camera.has_losses)
+                && held.is_some_and(|held| held.is_own && held.stamp == stamp.text());
             return Ok((!is_intact).then(|| Put {
                 file: file.to_owned(),
                 path,

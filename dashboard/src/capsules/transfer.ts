@@ -1,6 +1,6 @@
 // One file on its way into a capsule. A transfer never replaces a value.
 
-import { Away, call, fetchOk, isKind } from "../api.ts";
+import { Away, call, fetchOk, hasCause, isKind } from "../api.ts";
 import { readPiece } from "../bytes.ts";
 import type { Input, Operation, Output } from "../operations.ts";
 import { localTime } from "../words.ts";
@@ -14,12 +14,16 @@ const PIECE_MS_MAX = 60_000;
 /** The metadata that names the upload. If the last answer is lost, a transfer knows its capsule by it. */
 export const UPLOAD = "page-upload";
 
+type Delivered = Output<"action:camera.put.v1">;
+
 export class Transfer {
   readonly name = crypto.getRandomValues(new Uint32Array(3)).join("-");
   /** If `wanted` is taken, this is a free path beside it. */
   path: string;
-  /** Whether the folder had these bytes already, at `path`. */
-  wasThere = false;
+  /** Why the file was not stored. If it is `present`, it is at `path`. */
+  leftOut: Delivered["left_out"] = null;
+  /** Whether to store the file even if its camera folder has received it before. */
+  again = false;
   private isCompared = false;
   /** Bytes that the node has. */
   sent = 0;
@@ -39,7 +43,7 @@ export class Transfer {
   /** Sends the missing bytes and creates the capsule. After an error, the next call resumes. */
   async run(signal: AbortSignal, onProgress: () => void): Promise<void> {
     if (!this.isCompared) await this.compare(signal);
-    if (this.wasThere || (await this.findPath()) === "written") return;
+    if (this.leftOut || (await this.findPath()) === "written") return;
     this.mayBeWritten = false;
     const { size, type } = this.file;
     const id = { path: this.path, upload: this.name };
@@ -55,7 +59,7 @@ export class Transfer {
     this.mayBeWritten = true;
     this.hasAskedToWrite = true;
     onProgress();
-    await call("action:capsule.put.v1", {
+    const delivered = await this.write({
       path: this.path,
       upload: this.name,
       size,
@@ -63,15 +67,27 @@ export class Transfer {
       metadata: { ...times, [UPLOAD]: this.name },
       if_revision: 0,
     });
+    this.leftOut = delivered.left_out;
+    this.path = delivered.path ?? this.path;
+  }
+
+  private async write(input: Input<"action:capsule.put.v1">): Promise<Delivered> {
+    try {
+      return await call("action:camera.put.v1", { ...input, again: this.again });
+    } catch (error) {
+      // The page may have moved to a member that runs an older release.
+      if (!hasCause(error, "unknown-operation")) throw error;
+      return call("action:capsule.put.v1", input);
+    }
   }
 
   private async compare(signal: AbortSignal): Promise<void> {
     const twin = await this.twins.of(this.file, signal);
     // The list may be an hour old, and a person who reads "already there" may delete their own copy.
     const stat = twin && (await lookUp("query:capsule.stat.v1", { path: twin.path }));
-    if (twin && stat?.capsule.hash === twin.hash) {
+    if (twin?.hash && stat?.capsule.hash === twin.hash && !(await isLost(twin.path, twin.hash))) {
       this.path = twin.path;
-      this.wasThere = true;
+      this.leftOut = "present";
     }
     this.isCompared = true;
   }
@@ -106,6 +122,10 @@ export class Transfer {
     }
     this.sent += piece.size;
   }
+}
+
+async function isLost(path: string, hash: string): Promise<boolean> {
+  return (await lookUp("query:camera.check.v1", { path, hash }))?.is_lost === true;
 }
 
 /** The latest answer, or null if the item does not exist. */

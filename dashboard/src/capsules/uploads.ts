@@ -16,7 +16,7 @@ const PAUSE_MAX_MS = 5_000;
 
 export interface Upload {
   transfer: Transfer;
-  state: "waiting" | "sending" | "interrupted" | "done" | "failed";
+  state: "waiting" | "sending" | "interrupted" | "done" | "left-out" | "failed";
   error: Error | null;
   stop: AbortController;
 }
@@ -25,12 +25,15 @@ export const uploads = new Cell<readonly Upload[]>([]);
 let isWorking = false;
 
 export function isOver({ state }: Upload): boolean {
-  return state === "done" || state === "failed";
+  return state === "done" || state === "left-out" || state === "failed";
 }
 
 /** Adds all files, or none if they are too many. Says whether it added them. */
 export function addUploads(folder: string, files: File[]): boolean {
-  const open = uploads.value.filter(({ state }) => state !== "done");
+  // While uploads are running, the person may not have seen yet that a file was left out.
+  const open = uploads.value.filter(({ state }) =>
+    state === "left-out" ? isWorking : state !== "done",
+  );
   if (open.length + files.length > UPLOADS_MAX) return false;
   const twins = new Twins(folder);
   const added = files.map((file): Upload => {
@@ -45,6 +48,15 @@ export function addUploads(folder: string, files: File[]): boolean {
 export function retry(upload: Upload): void {
   set(upload, "waiting");
   void work();
+}
+
+/** Stores a file that its camera folder has left out. */
+export function addAgain(upload: Upload): void {
+  upload.transfer.again = true;
+  upload.transfer.leftOut = null;
+  upload.transfer.sent = 0;
+  upload.transfer.mayBeWritten = false;
+  retry(upload);
 }
 
 /** Stops the chosen uploads, or all, and takes them off the list. */
@@ -81,7 +93,7 @@ async function send(upload: Upload): Promise<void> {
     const { left } = server.value;
     try {
       await upload.transfer.run(signal, () => set(upload, "sending"));
-      return set(upload, "done");
+      return set(upload, upload.transfer.leftOut === "removed" ? "left-out" : "done");
     } catch (error) {
       // The next member has none of the file's bytes, so any step may have failed.
       if (left.aborted) continue;

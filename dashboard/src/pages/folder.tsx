@@ -5,12 +5,14 @@ import { isDenied } from "../api.ts";
 import { isMedia } from "../capsules/kinds.ts";
 import { nameIn } from "../capsules/path.ts";
 import { useSelection } from "../capsules/selection.ts";
+import { CameraOffer } from "../components/capsules/camera-offer.tsx";
 import { FileList } from "../components/capsules/file-list.tsx";
 import { FolderItem } from "../components/capsules/folder-item.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Toolbar } from "../components/capsules/toolbar.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
 import { Command } from "../components/command.tsx";
+import { ConnectLine } from "../components/connect/line.tsx";
 import { lazy } from "../components/lazy.tsx";
 import { Problem } from "../components/problem.tsx";
 import { to } from "../route.ts";
@@ -46,6 +48,7 @@ export function FolderPage(props: Props) {
             <FolderItem key={path} path={path} name={path.slice(folder.length, -1)} />
           ))}
         </ul>
+        <ConnectLine />
       </Frame>
     );
   }
@@ -56,6 +59,7 @@ export function FolderPage(props: Props) {
       beside={access.may("put", folder) && <a href={to.trash(folder)}>Trash</a>}
     >
       <Contents {...props} />
+      {folder === access.home && !isTimeline && <ConnectLine />}
     </Frame>
   );
 }
@@ -77,6 +81,7 @@ function Contents({ folder, after, isTimeline = false }: Props) {
   const { selection, begin } = useSelection();
   // The view decides the buttons, and they must not move under a finger.
   if (listing === null && answer.error === null) return null;
+  const inbox = isTimeline && folder === "/" ? PHOTOS : folder;
   const switcher = !isTimeline && (isGrid || pictures > 0 || listing?.next) && (
     <button
       type="button"
@@ -90,13 +95,14 @@ function Contents({ folder, after, isTimeline = false }: Props) {
     <>
       <Toolbar
         folder={folder}
-        inbox={isTimeline && folder === "/" ? PHOTOS : folder}
+        inbox={inbox}
         isGrid={isGrid}
         isEmpty={(listing?.capsules.length ?? 0) + folders.length === 0}
         isSelecting={selection !== null}
         select={isGrid || capsules.length > 0 ? (selection?.end ?? begin) : undefined}
       />
       <UploadList />
+      <CameraOffer folder={inbox} />
       {isGrid ? (
         <Gallery folder={folder} isTimeline={isTimeline} selection={selection}>
           {switcher}

@@ -2,6 +2,7 @@
 //! transforms.
 
 use crate::{
+    camera,
     conditions::{Conditions, Write},
     functions::Call,
     get::Object,
@@ -12,9 +13,8 @@ use crate::{
     refusal::{Answer, Refusal},
     spellings,
 };
-use althing_capsules::{Attributes, Change, WHOLE, moves::FileMove};
-use althing_protocol::Kind;
-use futures::TryStreamExt;
+use althing_capsules::{Attributes, Change, WHOLE, camera::is_transient, moves::FileMove};
+use futures::{FutureExt, TryStreamExt};
 use s3s::{S3ErrorCode as Code, dto};
 use std::time::SystemTime;
 
@@ -44,6 +44,11 @@ pub(crate) async fn source(
     let object = Object::open(call, &from, version_id.as_deref()).await?;
     Conditions::with_prefix("x-amz-copy-source-", &call.headers).check(&object)?;
     call.capsules.note_private_copy(&call.context, &object.found, &to.path)?;
+    if version_id.is_none() && object.found.path() != from.path {
+        // A camera folder has stored the caller's upload under another name.
+        from = Place { path: object.found.path().into(), is_raw: from.is_raw, sent: None };
+    }
+    call.capsules.note_copy_by_client(&camera::client(call), &object.found, &to.path).await?;
     Ok(CopySource { from, object, turn })
 }
 
@@ -52,11 +57,20 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
     let mut plan = Plan::of(&call.headers, input.metadata)?;
     plan.check(&call, &place).await?;
     let write = Write::begin(&call, place, Conditions::of(&call.headers)).await?;
+    let replaces_metadata = input.metadata_directive.is_some_and(|it| it.as_str() == "REPLACE");
+    let metadata = replaces_metadata.then_some(&plan.attributes.metadata);
+    if let Some(output) =
+        camera::copy(&call, &input.copy_source, &write.place, metadata).boxed().await?
+    {
+        return Ok(output);
+    }
     let CopySource { from, object, turn } = source(&call, &input.copy_source, &write.place).await?;
+    // A copy is on purpose, and may be half of a move, unless it only completes an upload.
+    plan.again = !is_transient(&from.path) || !call.capsules.is_in_camera_folder(&from.path)?;
     let etag = object.measure.etag.clone();
     let notes = Notes::of(&object.capsule);
     plan.attributes.etag = Some(etag.clone());
-    if input.metadata_directive.is_none_or(|directive| directive.as_str() != "REPLACE") {
+    if !replaces_metadata {
         plan.attributes.content_type = Some(object.capsule.content_type.clone());
         plan.attributes.metadata.clone_from(&object.capsule.metadata);
     }
@@ -115,30 +129,17 @@ async fn link(
     attributes: Attributes,
 ) -> Answer<Option<Change>> {
     let Call { capsules, context, .. } = call;
-    let is_original = from.is_raw || object.capsule.transforms.is_empty();
-    if to.is_raw || !(is_original || capsules.has_policy_of(&object.found, &to.path).await?) {
+    if to.is_raw {
         return Ok(None);
     }
-    let copied = if object.found.is_old() {
-        capsules.copy_of(context, object.found.clone(), &to.path, Some(attributes)).await
-    } else {
-        capsules.copy(context, &from.path, &to.path, Some(attributes)).await
-    };
-    match copied {
-        // The caller may be allowed to read the transformed result but not the original.
-        Err(error) if error.kind == Kind::Denied && !is_original => Ok(None),
-        copied => Ok(Some(copied?)),
-    }
+    Ok(capsules.link_copy(context, &object.found, from.is_raw, &to.path, Some(attributes)).await?)
 }
 
 /// Protects the original from a lossy copy, since clients rename, touch and move by copying. Rejects the copy if the
 /// destination has the same policy; otherwise arranges for the next delete of the source to be rejected.
 pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> Answer<()> {
-    if source.found.is_lossless(&source.measure) {
+    if call.capsules.admit_result_copy(&source.found, &source.measure, &to.path).await? {
         return Ok(());
-    }
-    if !call.capsules.has_policy_of(&source.found, &to.path).await? {
-        return Ok(call.capsules.mark_copy(&source.found, true).await?);
     }
     let reason = "the copy would contain the transformed file instead of the original; copy";
     Err(refusal(&source.capsule.path, reason))

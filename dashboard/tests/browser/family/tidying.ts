@@ -34,6 +34,21 @@ export function tidying(family: Family): void {
     assert.equal((await family.tree("/again/")).length, 5);
   });
 
+  test("a photo that has left a camera folder returns only on purpose", async (t) => {
+    const page = await family.phoneOf("ben", t, "#/files/roll/");
+    await choose(page, [["a.jpg", PHOTO]]);
+    await press(page, "Make it a camera folder");
+    await page.getByText("is now a camera folder.").waitFor();
+    await family.node.run("file", "rm", "/roll/a.jpg");
+    await choose(page, [["renamed.jpg", PHOTO]]);
+    await page.getByText("0 of 1 file added, 1 left out.").waitFor();
+    assert.deepEqual(await family.tree("/roll/"), []);
+    await checkPage(page);
+    await press(page, "Add again: renamed.jpg");
+    await page.getByText("1 of 1 file added.").waitFor();
+    assert.deepEqual(await family.tree("/roll/"), ["/roll/renamed.jpg"]);
+  });
+
   test("a folder is renamed with its subfolders, replaces nothing, and goes to the trash", async (t) => {
     for (const path of ["/trip/a.jpg", "/trip/day/b.jpg", "/taken/day/b.jpg"])
       await family.put(path, PHOTO);

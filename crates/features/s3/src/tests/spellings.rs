@@ -1,10 +1,11 @@
 //! Tests that each token sees the keys as it has spelled them.
 
 use super::{BUCKET, OWNER, Server, WRITER, code};
-use crate::{limits::SPELLINGS_MAX, list, place::Place, spellings};
+use crate::{list, place::Place, spellings};
 use althing_capsules::{
     Change,
     path::{composed, decomposed},
+    spelling::SPELLINGS_MAX,
 };
 use althing_protocol::{Result, limits::TXN_OPS_MAX};
 use s3s::dto;
@@ -17,7 +18,7 @@ impl Server {
     }
 
     /// Lists the keys and folders of all pages.
-    async fn keys(&self, caller: u8, mut input: dto::ListObjectsV2Input) -> Vec<String> {
+    pub(super) async fn keys(&self, caller: u8, mut input: dto::ListObjectsV2Input) -> Vec<String> {
         let mut all = Vec::new();
         loop {
             let page = list::v2(self.call(caller), input.clone()).await.unwrap();

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 
 const GENERATION_MAX: usize = 4_096;
 
-/// The private paths that each caller's files went to most recently.
+/// The paths that each caller's files went to most recently.
 #[derive(Default)]
 pub(super) struct RecentDestinations(Mutex<Generations>);
 

@@ -42,9 +42,8 @@ impl Guesses {
         }
         if guesses.len() >= GUESSES_MAX {
             let seconds = (guesses[0].ends - now).as_secs() + 1;
-            let message = format!(
-                "the password is wrong, like too many from this address; check it, or make a new one"
-            );
+            let message =
+                "too many wrong passwords came from this address; check yours, or make a new one";
             return Err(Error::exhausted(message).retry_after_ms(seconds * 1_000));
         }
         guesses.push(Guess { id, ends: now + WINDOW });

@@ -96,6 +96,9 @@ function State({ extension, active }: { extension: Extension; active: Version })
           </div>
         </Allowed>
       </div>
+      {state === "running" && active.http && (
+        <p class="soft">Every member serves this app, whichever one handles its events.</p>
+      )}
       {!isOff && <Instances instances={extension.instances} />}
       {trouble !== null && <p class="problem">{plain(trouble)}</p>}
       {state === "failing" && (

@@ -290,6 +290,14 @@ fn status_does_not_rely_on_a_backup_that_would_be_lost_with_the_data() {
 }
 
 #[test]
+fn a_lack_of_encryption_does_not_hide_the_shared_disk() {
+    let house = House::new();
+    house.put("/photo", "bytes");
+    house.ends("backup usb/", 0, "on the same disk as the data");
+    house.soon("status", "a look, and the last backup is on the same disk");
+}
+
+#[test]
 fn denied_backup_destination_suggests_omitting_the_token() {
     let house = House::new();
     house.says("token new script --role operator --out token");

@@ -35,6 +35,9 @@ pub struct AppListed {
     pub description: String,
     /// Its address. A browser that is not signed in there is sent to the page first.
     pub url: String,
+    /// Whether an owner has disabled it, so that it turns visitors away.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_disabled: bool,
 }
 
 /// An app to open as the caller.

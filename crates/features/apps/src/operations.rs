@@ -15,7 +15,7 @@ use althing_extensions::{App, extension_of, visit_grant};
 use althing_operations::{
     Context, GrantTemplate, Nothing, Operation, RequiredGrant, Requirement, with,
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use althing_realm::Freshness;
 use serde_json::json;
 use std::sync::Arc;
@@ -80,6 +80,7 @@ async fn list(apps: Arc<Apps>, context: Context, _: Nothing) -> Result<AppList> 
                 title: app.http.title.clone().unwrap_or_else(|| app.name.clone()),
                 description: app.description.clone(),
                 url: format!("{}/", apps.site.app_origin(&directory, &app.name, None)?),
+                is_disabled: app.is_disabled,
             });
         }
     }
@@ -127,8 +128,16 @@ async fn create_hook(
     context: Context,
     input: HookCreateInput,
 ) -> Result<HookCreated> {
-    let app = current(&apps, &input.app).await?;
-    let name = &app.name;
+    let name = &input.app;
+    let found = current(&apps, name).await;
+    if found.as_ref().is_err_and(|error| error.kind == Kind::NotFound)
+        && awaits_approval(&apps, name).await
+    {
+        return Err(Error::conflict(format!(
+            "the app {name} is waiting for its owner's approval; first run: althing extension grant {name}"
+        )));
+    }
+    let app = found?;
     if app.http.hooks.is_empty() {
         return Err(Error::conflict(format!(
             "{name} takes no webhooks; list their paths in http.hooks of its manifest, or install it with --hook PATH"
@@ -139,6 +148,11 @@ async fn create_hook(
         apps.hooks.create(&context, installed(&app), input.label, input.plain_http).await?;
     let urls = app.http.hooks.iter().map(|path| format!("{origin}{HOOKS}{name}/{secret}{path}"));
     Ok(HookCreated { id, urls: urls.collect() })
+}
+
+async fn awaits_approval(apps: &Apps, name: &str) -> bool {
+    let found = apps.extensions.list(Freshness::Local, Some(name.into())).await.unwrap_or_default();
+    found.iter().filter_map(|it| it.staged.as_ref()).any(|staged| staged.http.is_some())
 }
 
 /// Prefers the realm's address, which outlives this machine.
@@ -203,7 +217,7 @@ mod tests {
     use althing_address::Address;
     use althing_extensions::Extensions;
     use althing_operations::presets::member;
-    use althing_protocol::{Kind, sys};
+    use althing_protocol::sys;
     use althing_test_host::{OWNER, TestHost, context};
     use std::{collections::BTreeSet, time::Duration};
 

@@ -58,7 +58,8 @@ pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
         let remedy = "Review its requests, then accept or decline them.";
         problem("is waiting for your approval", reason, remedy, &format!("grant {name}"))
     } else if !extension.missing.is_empty() {
-        let reason = "Its manifest names a sensor, device or webhook that the realm has not seen.";
+        let reason =
+            "Its manifest names a sensor, device, webhook or role that the realm has not seen.";
         let remedy = "Check the spelling, or add what is missing.";
         problem("needs something that is missing", reason, remedy, &format!("list {name}"))
     } else {

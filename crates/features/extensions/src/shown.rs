@@ -36,7 +36,7 @@ pub struct Extension {
     pub instances: Vec<InstanceShown>,
     /// Whether a key from before the last rotation still has its grants.
     pub needs_rekey: bool,
-    /// One message for each series, device or webhook that the running version names but the realm lacks.
+    /// One message for each series, device, webhook or role that the running version names but the realm lacks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<String>,
     /// The version that is running.
@@ -193,8 +193,10 @@ impl Extension {
         let granted = |grant| Granted { words: words([&grant]).concat(), grant };
         let active = record.active.as_ref();
         let staged = record.staged.as_ref();
-        let missing = record.running().map(|version| missing::find(view, &version.manifest));
-        let (_, now_us) = node.realm.grants()?;
+        let (table, now_us) = node.realm.grants()?;
+        let rights = visitors::Rights { grants, table: &table, now_us };
+        let missing =
+            record.running().map(|version| missing::find(view, &version.manifest, &rights));
         let visits = visitors::grants_for(grants, &name).filter(|grant| grant.is_live(now_us));
         Ok(Self {
             visitors: visits.map(|grant| grant.subject.clone()).collect(),

@@ -4,6 +4,7 @@ use crate::{attributes, functions::Call, place::Place, refusal::Answer};
 use althing_capsules::{
     Capsule, Found,
     camera::{Seen, Sent, SyncClient, is_transient},
+    need,
 };
 use althing_protocol::{Error, Result};
 use futures::FutureExt;
@@ -27,6 +28,19 @@ async fn seen(call: &Call, place: &Place) -> Result<Seen> {
         return Ok(Seen::Actual);
     }
     call.capsules.seen_by_client(&client(call), &place.path).boxed().await
+}
+
+/// Refuses a delete by version id, with which sync tools empty a folder of a versioned bucket. It would remove a photo,
+/// or bring one back by removing its delete marker.
+pub(crate) async fn guard_version_delete(call: &Call, place: &Place) -> Result<()> {
+    let path = &place.path;
+    if path.ends_with('/') || is_transient(path) || !call.capsules.is_in_camera_folder(path)? {
+        return Ok(());
+    }
+    call.context.allow(&need("delete", path)).await?;
+    Err(Error::denied(format!(
+        "file {path} is in a camera folder, where sync tools delete no versions; use the page or `althing file rm`"
+    )))
 }
 
 fn etag(sent: &Capsule) -> Option<dto::ETag> {

@@ -70,6 +70,7 @@ pub(crate) async fn object(
     if version.is_null() && versions::state(call, &place.path).await?.is_none() {
         return remove(call, place, conditions).await;
     }
+    camera::guard_version_delete(call, &place).await?;
     if conditions.apply_to_writes() {
         let found = versions::open(call, &place, id).await?;
         conditions.check(&Object::of(call, found).await?)?;

@@ -1,11 +1,11 @@
-//! A phone's view of its camera folder: what it has sent, as if nothing had left.
+//! A phone's view of its camera folder: what it has sent, as if nothing had left, and nobody else's photos.
 //!
 //! The rules are those of [`althing_capsules::camera`]. All paths must be in their stored spelling.
 
 use crate::{drive::Drive, saves};
 use althing_capsules::{
     Attributes, FolderPath, Found, Received, Selection,
-    camera::{Delivery, Listed, Seen, Sender, SyncClient},
+    camera::{Delivery, Listed, Seen, Sender, SyncClient, is_transient},
     limits::PAGE_ITEMS_MAX,
 };
 use althing_protocol::Result;
@@ -44,6 +44,16 @@ impl Phone {
         self.drive.capsules.seen_by_client(&self.client, path).await
     }
 
+    /// Whether the phone sees `file` without a receipt for it. An app that compares only names would take another
+    /// sender's photo for its own, and skip the upload.
+    pub(crate) fn sees_without_receipt(&self, file: &Found) -> Result<bool> {
+        let Drive { capsules, context, .. } = &self.drive;
+        // These never get a receipt, so they may be the phone's own.
+        Ok(is_transient(file.path())
+            || file.show(context).size == 0
+            || !capsules.is_in_camera_folder(file.path())?)
+    }
+
     /// Whether `folder` exists for the phone, even if all its files have left.
     pub(crate) async fn has_folder(&self, folder: &FolderPath) -> Result<bool> {
         if *folder == self.folder {
@@ -59,10 +69,15 @@ impl Phone {
         let Drive { capsules, context, .. } = &self.drive;
         let listing = capsules.list(context, selection.clone()).await?;
         let receipts = capsules.receipts_of_client(&self.client, selection).await?;
-        let files = listing.capsules.into_iter().map(|file| (file.path().to_owned(), Some(file)));
-        let actual = files.chain(listing.folders.into_iter().map(|folder| (folder, None)));
+        let mut actual: Vec<_> = listing.folders.into_iter().map(|folder| (folder, None)).collect();
+        for file in listing.capsules {
+            if self.sees_without_receipt(&file)? {
+                actual.push((file.path().to_owned(), Some(file)));
+            }
+        }
         let Some(receipts) = receipts else {
-            let items = actual.map(|(path, file)| (path, Listed::Actual(file))).collect();
+            let items =
+                actual.into_iter().map(|(path, file)| (path, Listed::Actual(file))).collect();
             return Ok(Page { items, next: listing.next });
         };
         let page = receipts.merge(actual, listing.next);

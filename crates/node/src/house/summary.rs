@@ -17,18 +17,20 @@ pub(super) fn sentence(
     if let Some(some) = counted(problems as u64, "thing needs", "things need") {
         return format!("{some} you.");
     }
+    let shares_disk =
+        facts.capsules.paths > 0 && facts.last_backup.as_ref().is_some_and(|it| it.is_on_data_disk);
     let mut effects = machines.iter().flat_map(|machine| machine.without.iter().flatten());
     if let Some(it) = facts.silences.iter().find(|silence| silence.reason.is_some()) {
         format!("The sensor {} at {} has no values.", it.plugin, it.node)
     } else if facts.capsules.paths > 0 && facts.last_backup.as_ref().is_none_or(|it| !it.capsules) {
         "Nothing is broken, but the files have no backup.".to_owned()
     } else if let Some(some) = counted(warnings.len() as u64, "thing deserves", "things deserve") {
-        format!("Nothing is broken, but {} a look.", some.to_lowercase())
+        let also =
+            if shares_disk { ", and the last backup is on the same disk as the data" } else { "" };
+        format!("Nothing is broken, but {} a look{also}.", some.to_lowercase())
     } else if let Some(it) = facts.answering().find(|it| it.history() == Comparison::WentBack) {
         format!("{} was started from an old copy of its data, and is catching up.", it.name)
-    } else if facts.capsules.paths > 0
-        && facts.last_backup.as_ref().is_some_and(|it| it.is_on_data_disk)
-    {
+    } else if shares_disk {
         "Nothing is broken, but the last backup is on the same disk as the data.".to_owned()
     } else if facts.capsules.is_stale || effects.any(|effect| effect.kind == EffectKind::Unknown) {
         "Nothing needs you, as far as this machine can tell.".to_owned()

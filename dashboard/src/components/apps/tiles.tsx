@@ -6,10 +6,11 @@ import { plain } from "../../words.ts";
 export function Tiles({ apps }: Output<"query:app.list.v1">) {
   return (
     <ul class="app-tiles" aria-label="Apps">
-      {apps.map(({ name, title, description }) => (
+      {apps.map(({ name, title, description, is_disabled }) => (
         <li key={name}>
           <a href={to.openApp(name)}>
             <b>{plain(title)}</b>
+            {is_disabled && <small class="attention">Disabled by an owner</small>}
             {description !== "" && <small>{plain(description)}</small>}
           </a>
         </li>

@@ -5,6 +5,7 @@ mod open;
 
 pub(super) use open::sign_in_address;
 
+use super::extension;
 use crate::prelude::*;
 use althing_apps::api::APP_LIST;
 
@@ -29,6 +30,9 @@ pub(crate) enum Command {
     Open(open::Args),
     #[command(subcommand)]
     Hook(hook::Command),
+    /// The same as `althing extension install`
+    #[command(hide = true)]
+    Install(Box<extension::install::Args>),
 }
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
@@ -36,6 +40,9 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::List => list(context).await,
         Command::Open(args) => open::run(context, args).await,
         Command::Hook(command) => hook::run(context, command).await,
+        Command::Install(args) => {
+            Box::pin(extension::run(context, extension::Command::Install(*args))).await
+        }
     }
 }
 
@@ -45,8 +52,8 @@ async fn list(context: &Context) -> Outcome {
         Columns::of(list.apps.iter())
             .column("APP", |app| &app.name)
             .column("TITLE", |app| &app.title)
-            .column("ADDRESS", |app| &app.url)
+            .column("ADDRESS", |app| if app.is_disabled { "(disabled)" } else { app.url.as_str() })
             .column("DESCRIPTION", |app| preview(app.description.as_bytes(), DESCRIPTION_CHARS_MAX))
-            .or("no apps that you may open; `althing extension install FILE.wasm` adds one")
+            .or("no apps that you may open; an owner can install one, or let you in to one")
     })
 }

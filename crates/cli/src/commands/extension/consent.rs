@@ -18,8 +18,8 @@ pub(super) struct Answers {
     /// Do not ask; allow all requests, none, or the requests with these numbers, like 1,3
     #[arg(long, value_name = "all|none|N", value_parser = choice)]
     grant: Option<Choice>,
-    /// With --grant: accept inherited data, a new publisher or visitor, higher limits or a refused request
-    #[arg(long, requires = "grant")]
+    /// Accept inherited data, a new publisher or visitor, higher limits or a refused request
+    #[arg(long)]
     yes: bool,
 }
 
@@ -52,6 +52,11 @@ impl Answers {
         Self { yes: true, ..self.unattended() }
     }
 
+    /// Whether the flags leave a question about `staged` open. The prompt then shows its cautions.
+    pub(super) fn prompts_for(&self, staged: &VersionShown) -> bool {
+        self.grant.is_none() && (!self.yes || open(staged).next().is_some())
+    }
+
     /// Asks for consent to run `staged`. Returns the approved grants, or `None` if the version remains pending.
     pub(super) fn to_version(
         &self,
@@ -59,7 +64,7 @@ impl Answers {
         extension: &Extension,
         staged: &VersionShown,
     ) -> Result<Option<Vec<Permit>>> {
-        let is_asked = self.grant.is_none();
+        let is_asked = self.prompts_for(staged);
         if extension.waits_for.is_empty() {
             return self.unattended().to_requests(staged);
         }
@@ -74,8 +79,8 @@ impl Answers {
             extension.inherits_data() || extension.active.as_ref().is_some_and(doubts);
         let may_run = match is_asked {
             // Always prompt at least once.
-            true if is_doubtful || open(staged).next().is_none() => {
-                ask("\nRun this version?")? == Some(true)
+            true if !self.yes && (is_doubtful || open(staged).next().is_none()) => {
+                ask("\nRun this version?", "--yes")? == Some(true)
             }
             _ => !is_doubtful || self.yes,
         };
@@ -101,7 +106,7 @@ impl Answers {
             let is_allowed = match &self.grant {
                 Some(Choice::All) => Some(true),
                 Some(Choice::Numbers(numbers)) => Some(numbers.contains(&number)),
-                None => ask(&question(number, count, request))?,
+                None => ask(&question(number, count, request), "--grant")?,
             };
             match is_allowed {
                 Some(true) => grants.extend_from_slice(&request.grants),
@@ -126,7 +131,10 @@ fn lacks_new_grant(active: &VersionShown, staged: &VersionShown, allowed: &[Perm
 }
 
 fn introduce(name: &str, version: &VersionShown, changes: &[String]) {
-    eprintln!("{name} {}: {}", named(version), quoted(&version.description));
+    match version.description.as_str() {
+        "" => eprintln!("{name}: {}", named(version)),
+        description => eprintln!("{name} {}: {}", named(version), quoted(description)),
+    }
     match &version.publisher {
         Some(publisher) => eprintln!("It is signed by {publisher}."),
         None => eprintln!("It is not signed."),
@@ -166,15 +174,15 @@ fn quoted(text: &str) -> String {
     format!("\"{}\"", preview(text.as_bytes(), AUTHOR_CHARS_MAX))
 }
 
-/// Asks a yes/no question. Returns `None` on EOF.
-fn ask(question: &str) -> Result<Option<bool>> {
+/// Asks a yes/no question, which a script answers with `flag`. Returns `None` on EOF.
+fn ask(question: &str, flag: &str) -> Result<Option<bool>> {
     eprint!("{question} [y/N] ");
     loop {
         let mut line = String::new();
         let bytes = stdin().read_line(&mut line).map_err(|error| file_error("stdin", &error))?;
         let answer = line.trim_start_matches('\u{feff}').trim().to_lowercase();
         if bytes == 0 {
-            eprintln!("\nNo answer was given. In a script, use --grant.");
+            eprintln!("\nNo answer was given. In a script, use {flag}.");
             return Ok(None);
         }
         if !stdin().is_terminal() {

@@ -216,7 +216,9 @@ pub(super) async fn decide(
     let Some(staged) = &extension.staged else { return Ok(extension) };
     let settings = choices.settings();
     let Some(grants) = choices.answers.to_version(remote.out, &extension, staged)? else {
-        extension.waits_for.iter().for_each(|sentence| remote.out.note(sentence));
+        let has_prompted = choices.answers.prompts_for(staged);
+        let is_new = |sentence: &&String| !has_prompted || !extension.cautions.contains(sentence);
+        extension.waits_for.iter().filter(is_new).for_each(|sentence| remote.out.note(sentence));
         if !settings.is_empty() {
             remote.out.note("the settings were not changed; give them again with your answer");
         }

@@ -2,6 +2,7 @@
 
 use super::{connect, find, named, status};
 use crate::{commands::confirm, prelude::*};
+use althing_apps::api::{HOOK_LIST, HookListInput};
 use althing_extensions::{
     Extension, State, VersionShown,
     api::{EXTENSION_DISCARD, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput, RollbackInput},
@@ -96,12 +97,15 @@ pub(super) async fn switch(
 pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     let remote = connect(context).await?;
     let name = &args.name;
-    let Extension { state, active, staged, earlier, grants, stored, .. } =
+    let Extension { state, active, staged, earlier, grants, visitors, stored, .. } =
         find(&remote, name).await?;
     let versions = earlier.iter().chain(&active).chain(&staged).count();
     let grants = grants.len();
-    let parts =
+    let mut parts =
         format!("{} and {}", counted(versions as u64, "version"), counted(grants as u64, "grant"));
+    if active.is_some_and(|version| version.http.is_some()) {
+        parts += &ending_access(&remote, name, &visitors).await?;
+    }
     let document =
         json!({ "name": name, "dry_run": args.dry_run, "versions": versions, "grants": grants });
     let is_enabled = !matches!(state, State::Disabled | State::Waiting);
@@ -123,6 +127,20 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
         ));
     }
     context.out.show(&document, || format!("{name}: deleted, with {parts}"))
+}
+
+/// Names the visitors and webhooks that end with the app, as a clause. Empty if it has none.
+async fn ending_access(remote: &Remote, name: &str, visitors: &[String]) -> Result<String> {
+    let input = HookListInput { app: Some(name.into()) };
+    // An observer knows no apps.
+    let listed = none_if(&[Kind::NotFound], remote.send(HOOK_LIST, &input).await)?;
+    let hooks = listed.iter().flat_map(|list| &list.hooks);
+    let mut ending: Vec<_> = visitors.iter().map(|subject| format!("visitor {subject}")).collect();
+    ending.extend(hooks.map(|hook| format!("webhook {}", hook.label)));
+    if ending.is_empty() {
+        return Ok(String::new());
+    }
+    Ok(format!(", ending access for {}", printable(&ending.join(", "))))
 }
 
 pub(super) async fn discard(context: &Context, name: &str) -> Outcome {

@@ -18,7 +18,7 @@ pub(super) use web::served;
 use super::{deploy, new, word};
 use crate::{output::printable_lines, prelude::*};
 use althing_extensions::{
-    Extension, VersionShown,
+    Extension, State, VersionShown,
     api::{EXTENSION_DISABLE, EXTENSION_ENABLE, EXTENSION_LIST, ListInput},
 };
 
@@ -119,7 +119,11 @@ fn named(version: &VersionShown) -> String {
 /// Formats an extension's active version, state and problems.
 fn status(extension: &Extension) -> String {
     let Extension { name, active, .. } = extension;
-    let line = |active| format!("{name}: {} is {}", named(active), word(extension.state));
+    let remedy = match extension.state {
+        State::Disabled => format!("; to start it, run: althing extension enable {name}"),
+        _ => String::new(),
+    };
+    let line = |active| format!("{name}: {} is {}{remedy}", named(active), word(extension.state));
     active.iter().map(line).chain(problems(extension)).collect::<Vec<_>>().join("\n")
 }
 

@@ -90,3 +90,21 @@ fn two_phones_may_use_one_name_and_upload_through_temporary_ones() {
     let listed = house.says("camera list");
     assert!(listed.contains("/phone") && !listed.contains("/tablet"), "{listed}");
 }
+
+#[test]
+fn a_phone_that_compares_only_names_still_sends_its_photos() {
+    let house = with_roll();
+    let phone = Phone::new(&house, "phone");
+    let tablet = Phone::new(&house, "tablet");
+    phone.rclone("copy roll :webdav:");
+    tidy(&house);
+    assert_eq!(tablet.rclone("lsf --files-only :webdav:"), "");
+    house.user.write("other/kept.jpg", "from the tablet");
+    // For a single file, rclone asks for that name instead of a listing.
+    tablet.rclone("copyto other/kept.jpg :webdav:kept.jpg --ignore-existing");
+    assert_eq!(photos(&house), ["kept (2).jpg", "kept.jpg"]);
+    assert_eq!(tablet.rclone("lsf --files-only :webdav:"), "kept.jpg\n");
+
+    house.says("camera remove /photos/cam");
+    assert_eq!(tablet.rclone("cat :webdav:kept.jpg"), "kept");
+}

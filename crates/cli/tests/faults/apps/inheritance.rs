@@ -21,6 +21,16 @@ fn data_passes_to_another_component_only_with_consent() {
     house.says("extension disable app");
     house.ends("extension remove app --yes", 0, "althing extension erase app");
     fs::copy(built("foreign/axum"), &file).unwrap();
+    let unanswered = house.run("extension install app.wasm").err;
+    assert_eq!(unanswered.matches("inherits the data").count(), 1, "{unanswered}");
+    house.ends("app hook create app", 5, "althing extension grant app");
+    house.says("app install app.wasm --visitors role:household --hook /ring --yes");
+    house.says("app hook create app --label porch");
+    house.says("extension disable app");
+    house.ends("app list", 0, "(disabled)");
+    house.ends("extension install app.wasm", 0, "althing extension enable app");
+    house.ends("extension remove app --yes", 0, "visitor role:household, webhook porch");
+
     house.user.write("app.toml", "name = 'app'\n[http]");
     house.ends("extension install app.wasm --grant all", 1, "inherits the data");
     house.ends("extension erase app --dry-run", 0, "would erase 1 key");
@@ -97,4 +107,15 @@ fn the_household_reads_neither_the_component_nor_the_settings() {
     house.says("extension disable shop");
     house.says("extension remove shop --yes");
     assert!(is_closed(image), "the trash asks for the same grant");
+}
+
+#[test]
+fn a_visitor_role_without_members_is_reported() {
+    let house = House::new();
+    let owner = Owner(&house.user);
+    owner.add_person("ann");
+    owner.install("shop", "--visitors role:houshold,role:ann,role:token-ann");
+    house.ends("extension list shop", 0, "did you mean role:household?");
+    house.ends("extension list shop", 0, "did you mean role:token-ann?");
+    assert_eq!(house.json("extension list shop")["missing"].as_array().unwrap().len(), 2);
 }

@@ -49,7 +49,8 @@ async fn sharded_cluster_is_restored_on_a_new_machine_from_the_recovery_words() 
 
     let follower = cluster.follower().await;
     let first = cluster.machines[follower].user.json(&["backup", &usb]);
-    assert_eq!(first["warnings"], Value::Array(Vec::new()));
+    let mut warnings = first["warnings"].as_array().unwrap().iter();
+    assert!(warnings.all(|it| it.to_string().contains("same disk")), "{first}");
     let founder = &cluster.machines[0];
     founder.http().put("/films/two", b"short").ok();
     let second = founder.user.json(&["backup", &usb]);

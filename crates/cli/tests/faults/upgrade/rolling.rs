@@ -144,7 +144,8 @@ pub(super) async fn exchange_backups(old: &Path) {
     let [usb, words] = ["usb/", "words"].map(|name| format!("{}/{name}", safe.path().display()));
     let back_up = |machine: &Machine| {
         let taken = machine.user.json(&["backup", &usb]);
-        assert_eq!(taken["warnings"], json!([]));
+        let mut warnings = taken["warnings"].as_array().unwrap().iter();
+        assert!(warnings.all(|it| it.to_string().contains("same disk")), "{taken}");
         machine.user.says(&["backup", &usb, "--check"]);
         taken["backup"]["added_bytes"].as_u64().unwrap() as usize
     };

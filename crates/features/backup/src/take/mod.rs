@@ -133,6 +133,12 @@ impl Backups {
         }
         let site = self.site(&place).await?;
         warnings.extend(site.fault().map(|fault| format!("{place}: {fault}")));
+        if site == Site::SameDisk {
+            warnings.push(format!(
+                "{place}: is on the same disk as the data, and would be lost with it; also back up to another \
+                 disk or a bucket"
+            ));
+        }
         if is_fresh && let Err(error) = schedule::record(self, &place, site, &backup, &gaps).await {
             warnings.push(format!("the backup was not recorded in the realm: {}", error.message));
         }

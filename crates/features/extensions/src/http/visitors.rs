@@ -6,7 +6,7 @@
 //! An expiring token has copies of a role's grants instead of the role. A mark says which role that was, so that the
 //! token gains and loses visits together with it.
 
-use crate::{Http, signer::Grants};
+use crate::{Http, Manifest, signer::Grants};
 use althing_operations::presets::ReadyMade;
 use althing_protocol::{EXTENSION_ROLE, NODE_ROLE, PublicKey, RequiredGrant, sys, v1};
 use althing_realm::GrantTable;
@@ -139,6 +139,23 @@ impl Rights<'_> {
         self.grants.iter().any(|(_, held)| held == grant)
     }
 
+    /// The roles among an app's visitors that hold their grant, but are not ready-made, and lead to no token.
+    pub(crate) fn empty_roles<'m>(&self, manifest: &'m Manifest) -> Vec<&'m str> {
+        let listed = manifest.http.iter().flat_map(|http| &http.visitors);
+        listed
+            .filter(|subject| {
+                grants_for(self.grants, &manifest.name).any(|it| it.subject == **subject)
+            })
+            .filter(|subject| self.with_followers(std::slice::from_ref(*subject)).len() == 1)
+            .filter_map(|subject| subject.strip_prefix("role:"))
+            .filter(|role| ReadyMade::named(role).is_none() && !self.has_members(role))
+            .collect()
+    }
+
+    fn has_members(&self, role: &str) -> bool {
+        self.table.with_role(role).iter().any(|(name, _)| *name == role)
+    }
+
     /// Adds the tokens that follow a role among `visitors`.
     fn with_followers(&self, visitors: &[String]) -> Vec<String> {
         let roles = visitors.iter().filter_map(|subject| subject.strip_prefix("role:"));
@@ -170,9 +187,7 @@ impl Rights<'_> {
     /// its first app could open nothing else.
     fn preset_due(&self, subject: &str) -> Vec<v1::Instruction> {
         let Some(role) = ReadyMade::of_subject(subject) else { return Vec::new() };
-        let has_members =
-            self.table.with_role(role.name()).iter().any(|(name, _)| *name == role.name());
-        role.on_first_use(self.grants, has_members)
+        role.on_first_use(self.grants, self.has_members(role.name()))
             .map(|preset| preset.instructions)
             .unwrap_or_default()
     }

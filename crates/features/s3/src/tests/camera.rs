@@ -252,3 +252,17 @@ async fn a_person_who_cannot_be_told_has_the_upload_stored() {
     call.capsules.deliver(&call.context, change, Delivery::default()).await.unwrap();
     assert_eq!(server.get(OWNER, "a.jpg", None).await, "photo");
 }
+
+#[tokio::test]
+async fn a_version_id_deletes_no_photo() {
+    let server = Server::with_camera().await;
+    server.versioning(OWNER, "Enabled").await;
+    let call = server.call(WRITER);
+    for (key, outcome) in [("a.jpg", "AccessDenied"), ("b.part", "OK")] {
+        let id = server.put(key, key).await;
+        let place = Place::new(BUCKET, key);
+        let deleted = delete::object(&call, place, Some(&id), Conditions::default()).await;
+        assert_eq!(code(deleted), outcome);
+    }
+    assert_eq!(server.shown_to(OWNER, "").await, ["a.jpg"]);
+}

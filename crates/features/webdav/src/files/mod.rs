@@ -86,6 +86,11 @@ impl Files {
         match seen {
             Some(Seen::Actual) => {
                 place.found = except(UNSEEN, capsules.open(context, path, false).await)?;
+                if let (Some(phone), Some(found)) = (&self.phone, &place.found)
+                    && !phone.sees_without_receipt(found)?
+                {
+                    place.found = None;
+                }
                 if let Some(found) = &place.found {
                     let until = Instant::now() + MEASURE_WAIT_MAX;
                     place.entry = Some(Entry::file(&self.local, found, until).await?);

@@ -56,7 +56,7 @@ impl Files {
         let Drive { capsules, context, .. } = &self.drive;
         let marker = self.receive_empty(&FolderPath::new(path)).await?;
         let change = capsules.seal(context, &marker, Attributes::default()).await?;
-        capsules.commit(context, change).await.map(drop)
+        capsules.commit(context, change.noting_litter(&marker)?).await.map(drop)
     }
 
     /// Keeps a folder from vanishing with its last file, since the client may be about to save into it.

@@ -9,6 +9,8 @@ use althing_webdav::api::{
 
 const ONLY_HERE: &str =
     "this address works only on the node's machine; `althing address` says how to let others in";
+const UPLOAD_ONLY: &str = "set the app to upload only: this password sees only the photos sent with it. To restore \
+    photos, use a computer's password";
 
 /// Give a desktop or a phone its own WebDAV password
 #[derive(Debug, clap::Subcommand)]
@@ -73,6 +75,15 @@ async fn create(context: &Context, input: &PasswordCreateInput) -> Outcome {
     context.out.show(&created, || in_words(&created, address.as_ref()))?;
     if created.is_replacement {
         context.out.note(&format!("the earlier password of {} no longer works", input.device));
+    }
+    if let Some(folder) = &created.folder {
+        if created.is_replacement && input.folder.is_none() {
+            context.out.note(&format!(
+                "a known phone keeps its folder, here {}; to change it, name another with --camera FOLDER",
+                printable(folder)
+            ));
+        }
+        context.out.note(UPLOAD_ONLY);
     }
     if created.url.starts_with("http://") {
         context.out.note(ONLY_HERE);

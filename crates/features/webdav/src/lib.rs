@@ -19,6 +19,7 @@ mod files;
 mod limits;
 mod locks;
 mod methods;
+mod moves;
 mod passwords;
 mod recent;
 mod reply;

@@ -12,7 +12,7 @@
 //! Each step decides from the files and the trash alone, so the steps may reach different members. But links are handed on
 //! only if this member saw the device open the document. All paths must be in their stored spelling.
 
-use crate::drive::Drive;
+use crate::{drive::Drive, moves};
 use althing_capsules::{
     Attributes, Received,
     camera::Delivery,
@@ -23,7 +23,6 @@ use althing_media_kinds::litter::{is_backup_of, is_draft_of};
 use althing_protocol::Result;
 use althing_realm::Freshness;
 use http::{HeaderMap, header};
-use std::sync::Arc;
 
 /// What the headers of a put say about its content. It counts only if their conditions hold.
 pub(crate) fn evidence(headers: &HeaderMap) -> Option<Evidence> {
@@ -76,7 +75,7 @@ pub(crate) struct Destination {
 
 /// Moves a file. The one at its destination must not have been deleted to make room.
 pub(crate) async fn move_file(drive: &Drive, route: Route, target: Destination) -> Result<()> {
-    let Drive { capsules, tree, context } = drive;
+    let Drive { capsules, context, .. } = drive;
     let Route { from, to } = &route;
     let replace = target.replace;
     if is_backup_of(to, from) && capsules.set_aside(context, &route, replace).await? {
@@ -86,7 +85,7 @@ pub(crate) async fn move_file(drive: &Drive, route: Route, target: Destination) 
         return publish(drive, &route, target).await;
     }
     let input = MoveInput { from: route.from, to: route.to, replace, ..MoveInput::default() };
-    Arc::clone(tree).move_files(context.clone(), input).await.map(drop)
+    moves::step(drive, input).await.map(drop)
 }
 
 /// Gives a temporary file its document's name. If the document exists, only its content changes.

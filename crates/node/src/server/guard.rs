@@ -94,7 +94,7 @@ fn admit(
     if let Some(address) = encrypted_address(request, names, way) {
         return Ok(Admission::Answered(Redirect::temporary(&address).into_response()));
     }
-    check_encrypted(&host.reach, way)?;
+    check_encrypted(request, &host.reach, way)?;
     if !is_from_member {
         check_origin(request.headers(), &host.reach, way)?;
     } else if let Some(permission) = cross_origin::preflight(request) {
@@ -119,6 +119,9 @@ fn admit(
     }
     if is_of_page || OPEN_PATHS.contains(&path) || path.starts_with(althing_downloads::ROOT) {
         return Ok(Admission::Enters(None));
+    }
+    if let Some(error) = webdav::misplaced_password(request.headers()) {
+        return Err(Refusal::with_status(error, StatusCode::UNAUTHORIZED));
     }
     let token = bearer(request.headers());
     let refused = || Refusal::with_status(unknown_token(token), StatusCode::UNAUTHORIZED);
@@ -179,14 +182,17 @@ fn is_realm(host: &str, names: Option<&Names>) -> bool {
 }
 
 /// Rejects remote plaintext requests, even valid ones, because they may have been intercepted.
-fn check_encrypted(reach: &Reach, way: &ConnectionInfo) -> Result<()> {
+fn check_encrypted(request: &Request, reach: &Reach, way: &ConnectionInfo) -> Result<()> {
     if way.is_encrypted || way.is_from_here {
         return Ok(());
     }
+    // The host has been checked. It may be the realm's name, which outlives this machine's address.
+    let named = only(request.headers(), header::HOST)?;
+    let origin = named.map_or_else(|| reach.url(way), |host| format!("https://{host}"));
+    let path = request.uri().path();
     Err(Error::denied(format!(
-        "connection: is not encrypted, and comes from another machine; use {}. If this request had a token, \
-         make a new one: others may have read it",
-        reach.url(way)
+        "connection: is not encrypted, and comes from another machine; use {origin}{path} instead. If this \
+         request had a token or a password, make a new one: others may have read it"
     )))
 }
 
@@ -293,10 +299,14 @@ mod tests {
     fn unencrypted_remote_requests_are_refused() {
         let from_here = way("192.168.1.4", false);
         let from_elsewhere = ConnectionInfo { is_from_here: false, ..from_here };
-        assert!(check_encrypted(&reach(3000), &from_here).is_ok());
-        assert!(check_encrypted(&reach(3000), &from_elsewhere).is_err());
+        let request = Request::get("/dav/docs/").header(header::HOST, "home.local:3000");
+        let request: Request = request.body(Default::default()).unwrap();
+        assert!(check_encrypted(&request, &reach(3000), &from_here).is_ok());
+        let refusal =
+            check_encrypted(&request, &reach(3000), &from_elsewhere).unwrap_err().to_string();
+        assert!(refusal.contains("https://home.local:3000/dav/docs/"), "{refusal}");
         let encrypted = ConnectionInfo { is_encrypted: true, ..from_elsewhere };
-        assert!(check_encrypted(&reach(3000), &encrypted).is_ok());
+        assert!(check_encrypted(&request, &reach(3000), &encrypted).is_ok());
     }
 
     #[test]

@@ -38,7 +38,8 @@ pub(super) fn visitor(request: &Request, hop: ConnectionInfo) -> Result<Connecti
     if !hop.is_encrypted && !hop.is_from_here {
         return Err(Error::denied(
             "connection: is not encrypted, and comes from another machine; make the proxy connect to this node \
-             with https://. If this request had a token, make a new one: others may have read it",
+             with https://. If this request had a token or a password, make a new one: \
+             others may have read it",
         ));
     }
     // A development server may forward requests that never leave this machine.
@@ -52,8 +53,8 @@ pub(super) fn visitor(request: &Request, hop: ConnectionInfo) -> Result<Connecti
         // nginx reports nothing by default, and its owner decides how visitors reach it.
         Scheme::Unknown => Ok(hop),
         Scheme::Http => Err(Error::denied(
-            "connection: reached the proxy unencrypted; use https://. If this request had a token, make a new \
-             one: others may have read it",
+            "connection: reached the proxy unencrypted; use https://. If this request had a token or a password, \
+             make a new one: others may have read it",
         )),
     }
 }

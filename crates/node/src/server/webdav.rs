@@ -25,6 +25,17 @@ pub(super) fn is_for_drive(path: &str) -> bool {
     path.strip_prefix(ROOT).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
+/// The refusal of a request that brings a password where a token is needed.
+pub(super) fn misplaced_password(headers: &HeaderMap) -> Option<Error> {
+    let (scheme, _) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("basic").then(|| {
+        Error::denied(format!(
+            "a password works only for WebDAV; correct the address, so that its path begins with {ROOT}/. \
+             Everything else needs a token"
+        ))
+    })
+}
+
 pub(super) async fn serve(
     State(host): State<Arc<Host>>,
     Extension(way): Extension<ConnectionInfo>,
@@ -99,6 +110,17 @@ fn leads_elsewhere(host: &Host, head: &Parts, way: &ConnectionInfo) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_password_is_pointed_to_the_drive() {
+        let refusal = |value| {
+            let mut headers = HeaderMap::new();
+            headers.insert(header::AUTHORIZATION, HeaderValue::from_static(value));
+            misplaced_password(&headers)
+        };
+        assert!(refusal("Basic abc").unwrap().to_string().contains("/dav/"));
+        assert!(refusal("Bearer abc").is_none());
+    }
 
     #[test]
     fn a_browser_gets_only_what_its_user_typed() {

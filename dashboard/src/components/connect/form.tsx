@@ -47,6 +47,7 @@ export function ConnectForm({ kind, taken, close }: Props) {
           required
           dir="auto"
           value={typed}
+          onFocus={(event) => event.currentTarget.select()}
           onInput={(event) => setTyped(event.currentTarget.value)}
         />
         {device !== typed && <small>It will be listed as {device}.</small>}
@@ -68,7 +69,10 @@ export function ConnectForm({ kind, taken, close }: Props) {
               value={folder}
               onInput={(event) => setFolder(event.currentTarget.value)}
             />
-            <small>If you leave this empty, the phone gets a folder of its own.</small>
+            <small>
+              If you leave this empty, a new phone gets a folder of its own, and a known one keeps
+              its folder.
+            </small>
           </label>
         </>
       )}
@@ -78,6 +82,12 @@ export function ConnectForm({ kind, taken, close }: Props) {
         )}
         <Failure sending={sending} />
       </div>
+      {isTaken && (
+        <label key={device} class="check">
+          <input type="checkbox" required />
+          Yes, disconnect the present {device}
+        </label>
+      )}
       <div class="buttons">
         <button type="submit" disabled={isWaiting}>
           {isTaken ? "Replace the password" : "Create the password"}

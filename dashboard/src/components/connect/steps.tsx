@@ -3,17 +3,22 @@ import { identity } from "../../moving/identity.ts";
 import { TRUST, useCertificateAddress } from "../warned.tsx";
 import type { System } from "./systems.ts";
 
+const UPLOAD_ONLY =
+  "Use the app to upload only. This password sees only the photos sent with it, so an app that syncs both ways may delete others from the phone. To restore photos, use a computer's password.";
+
 const STEPS: Record<System, string[]> = {
   iPhone: [
     "Install an app that uploads photos over WebDAV, such as PhotoSync. It may cost money.",
     "In PhotoSync's settings, choose Configure, then WebDAV. Enter the details above, and turn on Use SSL.",
     "Under Autotransfer, add a trigger. Allow access to all photos and to the local network.",
+    UPLOAD_ONLY,
     "Send one photo, and check that it arrives in the camera folder.",
   ],
   Android: [
     "Install an app that uploads photos over WebDAV, such as FolderSync or PhotoSync. It may cost money.",
     "Add a WebDAV account with the details above. If the app rejects the certificate, try EasySync, which accepts installed ones but also syncs back to the phone.",
-    "Choose the folder DCIM, upload only, and a schedule. Exempt the app from battery saving.",
+    "Choose the folder DCIM and a schedule. Exempt the app from battery saving.",
+    UPLOAD_ONLY,
     "Send one photo, and check that it arrives in the camera folder.",
   ],
   macOS: [

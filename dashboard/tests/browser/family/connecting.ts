@@ -44,6 +44,8 @@ export function connecting(family: Family): void {
     await press(page, "Connect a computer…");
     await page.getByLabel("Name of the computer").fill("Laptop");
     await page.getByText("Its password will stop working.").waitFor();
+    await page.locator("form:invalid").waitFor();
+    await page.getByLabel("Yes, disconnect the present laptop").check();
     await press(page, "Replace the password");
     await page.getByLabel("System").selectOption("KDE");
     await page.getByText("In Dolphin").waitFor();

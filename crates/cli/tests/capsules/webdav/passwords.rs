@@ -48,6 +48,9 @@ fn a_password_follows_the_rights_of_its_person() {
     assert_eq!(status(&laptop, "GET /docs/a"), 404);
     house.says("private add /docs ann");
     laptop.does("PUT /docs/a", &[], "Ann's");
+    let refused = laptop.send("MOVE /docs /open", &[], "").body;
+    assert!(refused.contains("copy it there instead"), "{refused}");
+    laptop.does("COPY /docs /open", &[], "");
 
     house.says("token revoke ann");
     house.says("token new ann --role household --out other-ann");
@@ -103,11 +106,18 @@ fn a_members_phone_gets_a_private_folder_that_outlasts_its_password() {
     let phone = device(&house.user, &house.json("--token-file ann password new phone --camera"));
     assert_eq!(house.says("grants"), grants);
     assert_eq!(status(&lost, "GET /docs/a"), 401);
+    let listed = house.json("--token-file ann camera list");
+    assert_eq!(listed["folders"][0]["clients"][0]["has_connected"], false);
+    assert_eq!(status(&phone, "HEAD /camera/ann/phone/a.jpg"), 404);
+    let mistyped = phone.send("PUT /camera/ann/fone/a.jpg", &[], "").body;
+    assert!(mistyped.contains("/dav/camera/ann/phone/"), "{mistyped}");
     phone.does("PUT /camera/ann/phone/a.jpg", &[], "photo");
     assert_ne!(house.run("--token-file ann file get /camera/ann/phone/a.jpg -").code, 0);
 
     let clients = || house.json("--token-file ann camera list")["folders"][0]["clients"].clone();
     assert_eq!(clients().as_array().unwrap().len(), 1);
+    let notes = house.run("--token-file ann password new phone --camera").err;
+    assert!(notes.contains("keeps its folder") && notes.contains("upload only"), "{notes}");
     house.says("--token-file ann password revoke phone");
     assert_eq!(clients(), json!([]));
 }

@@ -3,6 +3,7 @@
 use super::{FileTime, Files, Place};
 use crate::{
     drive::Drive,
+    moves,
     reply::except,
     request::parent_of,
     saves::{self, Destination, Put},
@@ -15,7 +16,6 @@ use althing_capsules::{
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, Result};
 use futures::FutureExt;
-use std::sync::Arc;
 
 impl Files {
     /// Commits a put. Returns the new ETag, unless somebody has replaced the file again already.
@@ -119,7 +119,6 @@ impl Files {
     /// Merges into an existing folder, so repeating an interrupted move finishes it.
     pub(crate) async fn move_folder(&self, from: &str, to: &str, replace: bool) -> Result<()> {
         self.refuse_phone("move a folder")?;
-        let Drive { tree, context, .. } = &self.drive;
         let mut after = None;
         let mut failure = None;
         loop {
@@ -130,7 +129,7 @@ impl Files {
                 after,
                 ..MoveInput::default()
             };
-            let step = Arc::clone(tree).move_files(context.clone(), input).await?;
+            let step = moves::step(&self.drive, input).await?;
             failure = failure.or(step.failures.into_iter().next());
             after = step.next;
             if after.is_none() {

@@ -1,6 +1,7 @@
 //! What a request may do with the key that its password has unlocked.
 
 use super::{credentials::PasswordId, refused, store};
+use crate::ROOT;
 use althing_capsules::{FolderPath, path::RESERVED};
 use althing_operations::{Authority, Caller, Context, Freshness, presets::ON_KEYS};
 use althing_protocol::{Error, RequiredGrant, Result, SYS, is_prefix, v1};
@@ -70,7 +71,8 @@ fn check_reach(camera: Option<&FolderPath>, need: &RequiredGrant) -> Result<()> 
     }
     match camera {
         Some(folder) if !is_within(folder) => Err(Error::denied(format!(
-            "this phone's password reaches only {folder}; make a password without a camera folder for other files"
+            "this phone's password reaches only {folder}; correct the address in the app, so that it ends in \
+             {ROOT}{folder}"
         ))),
         _ => Ok(()),
     }

@@ -8,6 +8,7 @@ use crate::api::{
     self, PasswordCreateInput, PasswordCreated, PasswordList, PasswordListed, PasswordRevokeInput,
     PasswordRevoked,
 };
+use althing_capsules::FolderPath;
 use althing_context::records::check_name;
 use althing_operations::{
     Context, Freshness, GrantTemplate, Nothing, Operation, RequiredGrant, with,
@@ -90,12 +91,18 @@ async fn create(
     let (grants, now_us) = realm.grants()?;
     let change = snapshot.removing(replaced.as_slice());
     let device = Device {
-        name: input.device,
+        name: input.device.clone(),
         person: person.name.clone(),
         folder: folder.clone(),
         created_us: now_us,
     };
     let password = passwords.store.add(change, device, &person.key).await?;
+    if let Some(folder) = &folder {
+        // Only now, or the old password could still add names.
+        let started = start_afresh(&passwords, &context, &input.device, folder).await;
+        started
+            .map_err(|error| error.at("the phone has no usable password, so set it up again"))?;
+    }
     let path = utf8_percent_encode(folder.as_deref().unwrap_or_default(), ESCAPED).to_string();
     Ok(PasswordCreated {
         user: person.name,
@@ -105,6 +112,17 @@ async fn create(
         is_replacement: replaced.is_some(),
         folder,
     })
+}
+
+/// The name may now mean another phone, whose app would take the old one's `IMG_0001.JPG` for its own.
+async fn start_afresh(
+    passwords: &Passwords,
+    context: &Context,
+    device: &str,
+    folder: &str,
+) -> Result<()> {
+    passwords.capsules.forget_camera_client(context.caller.key, device).await?;
+    passwords.capsules.expect_phone(context, device, FolderPath::new(folder)).await
 }
 
 /// Prefers the realm's address, which outlives this machine.

@@ -30,11 +30,6 @@ impl Setup<'_> {
         let capsules = &self.passwords.capsules;
         let folder = self.prepare_folder(input, present).await?;
         capsules.add_camera_folder(&FolderPath::new(&folder)).await?;
-        if present.is_some_and(|present| present != folder) {
-            // The old folder would report the phone as silent.
-            capsules.forget_camera_client(self.context.caller.key, &input.device).await?;
-        }
-        capsules.expect_phone(self.context, &input.device, FolderPath::new(&folder)).await?;
         Ok(folder)
     }
 

@@ -313,6 +313,8 @@ class AppListed(TypedDict):
 
     description: str
     """The description in its manifest."""
+    is_disabled: NotRequired[bool]
+    """Whether an owner has disabled it, so that it turns visitors away."""
     name: str
     """The extension's name."""
     title: str
@@ -669,6 +671,85 @@ class Called(TypedDict):
     """The path, entry, actor or program that the call targeted."""
     time_us: int
     """When the call finished, in microseconds since the Unix epoch."""
+
+
+class CameraCheckInput(TypedDict):
+    """A file that the caller is about to upload."""
+
+    hash: str
+    """BLAKE3 of the content, in hexadecimal."""
+    path: str
+    """The destination path."""
+
+
+class CameraClient(TypedDict):
+    """A phone or another sync client of a camera folder."""
+
+    device: str
+    """`PERSON/DEVICE` for a phone, or the name of an S3 token."""
+    dismissed: bool
+    """Whether its silence is no problem. This ends when it connects again."""
+    failing_since_us: NotRequired[int | None]
+    """When an upload first failed, if none has succeeded since."""
+    has_connected: bool
+    """False for a phone that has only been set up."""
+    key: NotRequired[str | None]
+    """The public key of the token with which the client ends."""
+    seen_us: int
+    """When it last connected or else was set up, to within an hour, in microseconds since the Unix epoch."""
+
+
+class CameraDismissInput(TypedDict):
+    """The phone whose silence is no problem."""
+
+    device: str
+    """Its name, as the problem and the list of camera folders show it."""
+
+
+CameraFolder = TypedDict(
+    'CameraFolder',
+    {
+        'clients': list[CameraClient],
+        'except': list[str],
+        'folder': str,
+        'has_losses': bool,
+    },
+)
+
+
+class CameraFolderInput(TypedDict):
+    """A camera folder."""
+
+    folder: str
+    """The path of the folder. It need not exist."""
+
+
+class CameraFolders(TypedDict):
+    """The camera folders that the caller may list."""
+
+    folders: list[CameraFolder]
+    """The folders, sorted by path."""
+
+
+class CameraPutInput(TypedDict):
+    """A completed upload, which a camera folder may leave out."""
+
+    again: NotRequired[bool]
+    """Store the file even if the camera folder has received it before."""
+    content_type: NotRequired[str | None]
+    """The media type. Default: detected from the content, or else from the file extension."""
+    if_revision: NotRequired[int | None]
+    """Write only if the path is at this revision. Without it, a camera folder numbers a name that is taken."""
+    metadata: NotRequired[dict[str, str]]
+    """User-defined metadata to store with the file."""
+    path: str
+    """The upload's destination path."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
+    size: int
+    """The number of bytes sent. Nothing is written if it differs from the number received."""
+    upload: str
+    """The name of the upload."""
 
 
 class CancelInput(TypedDict):
@@ -2642,6 +2723,10 @@ class Left(TypedDict):
     """Index of the entry that ended the membership; absent when the node lost contact before it learned the index."""
 
 
+LeftOut: TypeAlias = Literal['present', 'removed']
+"""Why a camera folder did not store an upload."""
+
+
 class LettersInput(TypedDict):
     """Options for listing dead letters."""
 
@@ -3450,6 +3535,71 @@ Parsed = TypedDict(
         'to': list[Mailbox],
     },
 )
+
+
+class PasswordCreateInput(TypedDict):
+    """A device of the caller. Nobody can make a password for another person."""
+
+    camera: NotRequired[bool]
+    """Sets up a phone, whose password reaches only its camera folder."""
+    device: str
+    """1 to 64 of a-z 0-9 - _. A known device gets a new password, and keeps its camera folder."""
+    folder: NotRequired[str | None]
+    """The camera folder. Default: `/camera/PERSON/DEVICE`, or `/photos/PERSON-DEVICE` if `shared`."""
+    shared: NotRequired[bool]
+    """Does not make the camera folder private."""
+
+
+class PasswordCreated(TypedDict):
+    """What to enter on the device."""
+
+    folder: NotRequired[str | None]
+    """A phone's camera folder, without a slash at the end."""
+    is_private: bool
+    """Whether the camera folder is private."""
+    is_replacement: bool
+    """Whether the device had a password, which has now ended."""
+    password: str
+    """It is shown only once. Case, spaces and dashes do not matter."""
+    url: str
+    """The WebDAV address, with a slash at the end. For a phone, it leads to the camera folder."""
+    user: str
+    """The user name, which is the name of the person's token."""
+
+
+class PasswordListed(TypedDict):
+    """A password, without its secret."""
+
+    camera: bool
+    """Whether it reaches only a camera folder."""
+    created_us: int
+    """Creation time in microseconds since the Unix epoch."""
+    device: str
+    """The device's name."""
+    folder: NotRequired[str | None]
+    """The camera folder, if the caller may list it."""
+    is_own: bool
+    """Whether the password is the caller's."""
+    person: str
+    """The name of the person's token, which is also the user name."""
+
+
+class PasswordRevokeInput(TypedDict):
+    """A password to revoke."""
+
+    device: str
+    """The device's name."""
+    person: NotRequired[str | None]
+    """Whose device it is. Default: the caller's. Only an owner may name somebody else."""
+
+
+class PasswordRevoked(TypedDict):
+    """A password that was revoked. A phone's camera folder stays, with its files and its memory."""
+
+    device: str
+    """The device's name."""
+    person: str
+    """The name of the person's token."""
 
 
 class PathInput(TypedDict):
@@ -6389,6 +6539,15 @@ class CallOutput(TypedDict):
     """The output, in base64, if it is not JSON and not empty."""
 
 
+class CameraCheck(TypedDict):
+    """What would become of an upload."""
+
+    is_lost: NotRequired[bool]
+    """Whether the path has a file that is known to be unreadable."""
+    left_out: NotRequired[LeftOut | None]
+    """Why it would be left out. If this is absent, upload the file."""
+
+
 class Capsule(TypedDict):
     """A capsule at one of its paths."""
 
@@ -6568,6 +6727,19 @@ class CredentialsConnectInput(TypedDict):
     """The account's user name. Required for IMAP."""
     verifier: str
     """The PKCE verifier."""
+
+
+class Delivered(TypedDict):
+    """What became of an upload."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    left_out: NotRequired[LeftOut | None]
+    """Set if a camera folder did not store the upload, because it has received it before."""
+    path: NotRequired[str | None]
+    """Where the file is, if a camera folder has it under another name than the requested one."""
+    unsigned: NotRequired[Unsigned | None]
+    """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
 
 class Descriptor(TypedDict):
@@ -7455,6 +7627,13 @@ class ParseInput(TypedDict):
     """Data that the caller has uploaded to `/.althing/scratch`."""
 
 
+class PasswordList(TypedDict):
+    """The caller's passwords. An owner sees everybody's."""
+
+    passwords: list[PasswordListed]
+    """Sorted by person and device."""
+
+
 class PathAccess(TypedDict):
     """Effective permissions at and below a path."""
 
@@ -8022,7 +8201,7 @@ class Extension(TypedDict):
     key: str
     """The public key with which it signs."""
     missing: NotRequired[list[str]]
-    """One message for each series, device or webhook that the running version names but the realm lacks."""
+    """One message for each series, device, webhook or role that the running version names but the realm lacks."""
     name: str
     """The name."""
     needs_rekey: bool
@@ -8663,6 +8842,16 @@ ActionBlobPutV1Input = BlobPutInput
 ActionBlobPutV1Output = Progress
 ActionBoardFaultV1Input = FaultInput
 ActionBoardFaultV1Output = FaultOutput
+ActionCameraAddV1Input = CameraFolderInput
+ActionCameraAddV1Output = Nothing
+ActionCameraDismissV1Input = CameraDismissInput
+ActionCameraDismissV1Output = Nothing
+ActionCameraPutV1Input = CameraPutInput
+ActionCameraPutV1Output = Delivered
+ActionCameraRemoveV1Input = CameraFolderInput
+ActionCameraRemoveV1Output = Nothing
+ActionCameraResendV1Input = CameraFolderInput
+ActionCameraResendV1Output = Nothing
 ActionCapsuleAppendV1Input = AppendInput
 ActionCapsuleAppendV1Output = Uploaded
 ActionCapsuleConfirmV1Input = ConfirmInput
@@ -8823,6 +9012,10 @@ ActionNodeLeaveV1Input = NothingInput
 ActionNodeLeaveV1Output = Left
 ActionPackageInstallV1Input = PackageInput
 ActionPackageInstallV1Output = Nothing
+ActionPasswordCreateV1Input = PasswordCreateInput
+ActionPasswordCreateV1Output = PasswordCreated
+ActionPasswordRevokeV1Input = PasswordRevokeInput
+ActionPasswordRevokeV1Output = PasswordRevoked
 ActionPluginPageV1Input = PageInput
 ActionPluginPageV1Output = PageOutput
 ActionPolicyRemoveV1Input = PolicyRemoveInput
@@ -8964,6 +9157,10 @@ QueryBackupStatusV1Input = NothingInput
 QueryBackupStatusV1Output = BackupStatus
 QueryBlobStatV1Input = BlobStatInput
 QueryBlobStatV1Output = Progress
+QueryCameraCheckV1Input = CameraCheckInput
+QueryCameraCheckV1Output = CameraCheck
+QueryCameraListV1Input = NothingInput
+QueryCameraListV1Output = CameraFolders
 QueryCapsuleExplainV1Input = CapsuleExplainInput
 QueryCapsuleExplainV1Output = Explanation
 QueryCapsuleHealthV1Input = NothingInput
@@ -9088,6 +9285,8 @@ QueryOperationListV1Input = NothingInput
 QueryOperationListV1Output = Descriptors
 QueryPackageStatusV1Input = NothingInput
 QueryPackageStatusV1Output = Installations
+QueryPasswordListV1Input = NothingInput
+QueryPasswordListV1Output = PasswordList
 QueryPlacementTestV1Input = TestInput
 QueryPlacementTestV1Output = Forecasts
 QueryPolicyGetV1Input = PolicyGetInput

@@ -137,6 +137,31 @@ export interface Operations {
     input: components["schemas"]["ActionBoardFaultV1Input"];
     output: components["schemas"]["ActionBoardFaultV1Output"];
   };
+  /** Makes a folder remember what it has received, so that a repeated upload adds only new photos. Requires the grant sys/get, list, put and delete at the path that the input gives (folder). */
+  "action:camera.add.v1": {
+    input: components["schemas"]["ActionCameraAddV1Input"];
+    output: components["schemas"]["ActionCameraAddV1Output"];
+  };
+  /** Stops reporting a phone as silent, until it has connected again. Requires the grant sys/put. */
+  "action:camera.dismiss.v1": {
+    input: components["schemas"]["ActionCameraDismissV1Input"];
+    output: components["schemas"]["ActionCameraDismissV1Output"];
+  };
+  /** Like action:capsule.put.v1, in any folder, but reports a file that is left out instead of failing. Requires the grant sys/put at the path that the input gives (path). */
+  "action:camera.put.v1": {
+    input: components["schemas"]["ActionCameraPutV1Input"];
+    output: components["schemas"]["ActionCameraPutV1Output"];
+  };
+  /** Makes a camera folder an ordinary one. It keeps its files, and forgets what it has received. Requires the grant sys/get, list, put and delete at the path that the input gives (folder). */
+  "action:camera.remove.v1": {
+    input: components["schemas"]["ActionCameraRemoveV1Input"];
+    output: components["schemas"]["ActionCameraRemoveV1Output"];
+  };
+  /** Has phones send a camera folder's deleted files again. Moved and hidden ones stay out. Requires the grant sys/get, list, put and delete at the path that the input gives (folder). */
+  "action:camera.resend.v1": {
+    input: components["schemas"]["ActionCameraResendV1Input"];
+    output: components["schemas"]["ActionCameraResendV1Output"];
+  };
   /** Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Requires the grant sys/put at the path that the input gives (path). */
   "action:capsule.append.v1": {
     input: components["schemas"]["ActionCapsuleAppendV1Input"];
@@ -537,6 +562,16 @@ export interface Operations {
     input: components["schemas"]["ActionPackageInstallV1Input"];
     output: components["schemas"]["ActionPackageInstallV1Output"];
   };
+  /** Makes a WebDAV password for one of the caller's devices, and for a phone its camera folder. Requires no grant. */
+  "action:password.create.v1": {
+    input: components["schemas"]["ActionPasswordCreateV1Input"];
+    output: components["schemas"]["ActionPasswordCreateV1Output"];
+  };
+  /** Revokes a device's password at every member. Only an owner may revoke another person's. Requires no grant. */
+  "action:password.revoke.v1": {
+    input: components["schemas"]["ActionPasswordRevokeV1Input"];
+    output: components["schemas"]["ActionPasswordRevokeV1Output"];
+  };
   /** Renders the page of a plugin, and returns a single-use address for showing it in a browser frame. Requires the grant sys/status. */
   "action:plugin.page.v1": {
     input: components["schemas"]["ActionPluginPageV1Input"];
@@ -882,6 +917,16 @@ export interface Operations {
     input: components["schemas"]["QueryBlobStatV1Input"];
     output: components["schemas"]["QueryBlobStatV1Output"];
   };
+  /** Says whether a camera folder would leave a file out, which saves uploading it. Requires the grant sys/get at the path that the input gives (path). */
+  "query:camera.check.v1": {
+    input: components["schemas"]["QueryCameraCheckV1Input"];
+    output: components["schemas"]["QueryCameraCheckV1Output"];
+  };
+  /** Lists the camera folders that the caller may list, with their phones. Requires the grant sys/list. */
+  "query:camera.list.v1": {
+    input: components["schemas"]["QueryCameraListV1Input"];
+    output: components["schemas"]["QueryCameraListV1Output"];
+  };
   /** Explains where a file is stored and why, and runs the decision again. Also requires sys/members. Requires the grant sys/get at the path that the input gives (path). */
   "query:capsule.explain.v1": {
     input: components["schemas"]["QueryCapsuleExplainV1Input"];
@@ -1192,6 +1237,11 @@ export interface Operations {
     input: components["schemas"]["QueryPackageStatusV1Input"];
     output: components["schemas"]["QueryPackageStatusV1Output"];
   };
+  /** Lists the caller's device passwords, or everybody's for an owner, without their secrets. Requires no grant. */
+  "query:password.list.v1": {
+    input: components["schemas"]["QueryPasswordListV1Input"];
+    output: components["schemas"]["QueryPasswordListV1Output"];
+  };
   /** Runs an uploaded placement program on a page of files. Also requires sys/list and sys/members. Requires the grant sys/stage. */
   "query:placement.test.v1": {
     input: components["schemas"]["QueryPlacementTestV1Input"];
@@ -1468,6 +1518,16 @@ export interface components {
         ActionBlobPutV1Output: components["schemas"]["Progress"];
         ActionBoardFaultV1Input: components["schemas"]["FaultInput"];
         ActionBoardFaultV1Output: components["schemas"]["FaultOutput"];
+        ActionCameraAddV1Input: components["schemas"]["CameraFolderInput"];
+        ActionCameraAddV1Output: components["schemas"]["Nothing"];
+        ActionCameraDismissV1Input: components["schemas"]["CameraDismissInput"];
+        ActionCameraDismissV1Output: components["schemas"]["Nothing"];
+        ActionCameraPutV1Input: components["schemas"]["CameraPutInput"];
+        ActionCameraPutV1Output: components["schemas"]["Delivered"];
+        ActionCameraRemoveV1Input: components["schemas"]["CameraFolderInput"];
+        ActionCameraRemoveV1Output: components["schemas"]["Nothing"];
+        ActionCameraResendV1Input: components["schemas"]["CameraFolderInput"];
+        ActionCameraResendV1Output: components["schemas"]["Nothing"];
         ActionCapsuleAppendV1Input: components["schemas"]["AppendInput"];
         ActionCapsuleAppendV1Output: components["schemas"]["Uploaded"];
         ActionCapsuleConfirmV1Input: components["schemas"]["ConfirmInput"];
@@ -1637,6 +1697,10 @@ export interface components {
         ActionNodeLeaveV1Output: components["schemas"]["Left"];
         ActionPackageInstallV1Input: components["schemas"]["PackageInput"];
         ActionPackageInstallV1Output: components["schemas"]["Nothing"];
+        ActionPasswordCreateV1Input: components["schemas"]["PasswordCreateInput"];
+        ActionPasswordCreateV1Output: components["schemas"]["PasswordCreated"];
+        ActionPasswordRevokeV1Input: components["schemas"]["PasswordRevokeInput"];
+        ActionPasswordRevokeV1Output: components["schemas"]["PasswordRevoked"];
         ActionPluginPageV1Input: components["schemas"]["PageInput"];
         ActionPluginPageV1Output: components["schemas"]["PageOutput"];
         ActionPolicyRemoveV1Input: components["schemas"]["PolicyRemoveInput"];
@@ -2111,6 +2175,8 @@ export interface components {
         AppListed: {
             /** @description The description in its manifest. */
             description: string;
+            /** @description Whether an owner has disabled it, so that it turns visitors away. */
+            is_disabled?: boolean;
             /** @description The extension's name. */
             name: string;
             /** @description The title in its manifest, or else its name. */
@@ -2661,6 +2727,91 @@ export interface components {
             target: string | null;
             /** @description When the call finished, in microseconds since the Unix epoch. */
             time_us: number;
+        };
+        /** @description What would become of an upload. */
+        CameraCheck: {
+            /** @description Whether the path has a file that is known to be unreadable. */
+            is_lost?: boolean;
+            /** @description Why it would be left out. If this is absent, upload the file. */
+            left_out?: components["schemas"]["LeftOut"] | null;
+        };
+        /** @description A file that the caller is about to upload. */
+        CameraCheckInput: {
+            /** @description BLAKE3 of the content, in hexadecimal. */
+            hash: string;
+            /** @description The destination path. */
+            path: string;
+        };
+        /** @description A phone or another sync client of a camera folder. */
+        CameraClient: {
+            /** @description `PERSON/DEVICE` for a phone, or the name of an S3 token. */
+            device: string;
+            /** @description Whether its silence is no problem. This ends when it connects again. */
+            dismissed: boolean;
+            /** @description When an upload first failed, if none has succeeded since. */
+            failing_since_us?: number | null;
+            /** @description False for a phone that has only been set up. */
+            has_connected: boolean;
+            /** @description The public key of the token with which the client ends. */
+            key?: string | null;
+            /** @description When it last connected or else was set up, to within an hour, in microseconds since the Unix epoch. */
+            seen_us: number;
+        };
+        /** @description The phone whose silence is no problem. */
+        CameraDismissInput: {
+            /** @description Its name, as the problem and the list of camera folders show it. */
+            device: string;
+        };
+        /** @description A folder that remembers what it has received. */
+        CameraFolder: {
+            /** @description The phones and S3 keys that send to it. */
+            clients: components["schemas"]["CameraClient"][];
+            /** @description The private folders inside it that do not belong to it, because they were there first. */
+            except: string[];
+            /** @description The path, with a trailing slash. */
+            folder: string;
+            /** @description Whether the realm has files that cannot be read, so that a listed file may have to be sent again. */
+            has_losses: boolean;
+        };
+        /** @description A camera folder. */
+        CameraFolderInput: {
+            /** @description The path of the folder. It need not exist. */
+            folder: string;
+        };
+        /** @description The camera folders that the caller may list. */
+        CameraFolders: {
+            /** @description The folders, sorted by path. */
+            folders: components["schemas"]["CameraFolder"][];
+        };
+        /** @description A completed upload, which a camera folder may leave out. */
+        CameraPutInput: {
+            /**
+             * @description Store the file even if the camera folder has received it before.
+             * @default false
+             */
+            again?: boolean;
+            /** @description The media type. Default: detected from the content, or else from the file extension. */
+            content_type?: string | null;
+            /** @description Write only if the path is at this revision. Without it, a camera folder numbers a name that is taken. */
+            if_revision?: number | null;
+            /**
+             * @description User-defined metadata to store with the file.
+             * @default {}
+             */
+            metadata?: {
+                [key: string]: string;
+            };
+            /** @description The upload's destination path. */
+            path: string;
+            /**
+             * @description Return the transaction for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+            /** @description The number of bytes sent. Nothing is written if it differs from the number received. */
+            size: number;
+            /** @description The name of the upload. */
+            upload: string;
         };
         /** @description Identifies a timer. */
         CancelInput: {
@@ -3328,6 +3479,17 @@ export interface components {
             /** @description Index of the log entry. */
             index: number;
         };
+        /** @description What became of an upload. */
+        Delivered: {
+            /** @description Index of the entry that made the change. */
+            index?: number | null;
+            /** @description Set if a camera folder did not store the upload, because it has received it before. */
+            left_out?: components["schemas"]["LeftOut"] | null;
+            /** @description Where the file is, if a camera folder has it under another name than the requested one. */
+            path?: string | null;
+            /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
+            unsigned?: components["schemas"]["Unsigned"] | null;
+        };
         /** @description A message that was delivered to an actor, or could not be. */
         DeliveryShown: {
             /** @description The actor. */
@@ -3837,7 +3999,7 @@ export interface components {
             instances: components["schemas"]["InstanceShown"][];
             /** @description The public key with which it signs. */
             key: string;
-            /** @description One message for each series, device or webhook that the running version names but the realm lacks. */
+            /** @description One message for each series, device, webhook or role that the running version names but the realm lacks. */
             missing?: string[];
             /** @description The name. */
             name: string;
@@ -5386,6 +5548,8 @@ export interface components {
             /** @description Index of the entry that ended the membership; absent when the node lost contact before it learned the index. */
             index?: number | null;
         };
+        /** @description Why a camera folder did not store an upload. */
+        LeftOut: "present" | "removed";
         /** @description A page of dead letters. */
         Letters: {
             /** @description The log index at which the read was served. */
@@ -6643,6 +6807,66 @@ export interface components {
             /** @description The recipients. */
             to: components["schemas"]["Mailbox"][];
         };
+        /** @description A device of the caller. Nobody can make a password for another person. */
+        PasswordCreateInput: {
+            /** @description Sets up a phone, whose password reaches only its camera folder. */
+            camera?: boolean;
+            /** @description 1 to 64 of a-z 0-9 - _. A known device gets a new password, and keeps its camera folder. */
+            device: string;
+            /** @description The camera folder. Default: `/camera/PERSON/DEVICE`, or `/photos/PERSON-DEVICE` if `shared`. */
+            folder?: string | null;
+            /** @description Does not make the camera folder private. */
+            shared?: boolean;
+        };
+        /** @description What to enter on the device. */
+        PasswordCreated: {
+            /** @description A phone's camera folder, without a slash at the end. */
+            folder?: string | null;
+            /** @description Whether the camera folder is private. */
+            is_private: boolean;
+            /** @description Whether the device had a password, which has now ended. */
+            is_replacement: boolean;
+            /** @description It is shown only once. Case, spaces and dashes do not matter. */
+            password: string;
+            /** @description The WebDAV address, with a slash at the end. For a phone, it leads to the camera folder. */
+            url: string;
+            /** @description The user name, which is the name of the person's token. */
+            user: string;
+        };
+        /** @description The caller's passwords. An owner sees everybody's. */
+        PasswordList: {
+            /** @description Sorted by person and device. */
+            passwords: components["schemas"]["PasswordListed"][];
+        };
+        /** @description A password, without its secret. */
+        PasswordListed: {
+            /** @description Whether it reaches only a camera folder. */
+            camera: boolean;
+            /** @description Creation time in microseconds since the Unix epoch. */
+            created_us: number;
+            /** @description The device's name. */
+            device: string;
+            /** @description The camera folder, if the caller may list it. */
+            folder?: string | null;
+            /** @description Whether the password is the caller's. */
+            is_own: boolean;
+            /** @description The name of the person's token, which is also the user name. */
+            person: string;
+        };
+        /** @description A password to revoke. */
+        PasswordRevokeInput: {
+            /** @description The device's name. */
+            device: string;
+            /** @description Whose device it is. Default: the caller's. Only an owner may name somebody else. */
+            person?: string | null;
+        };
+        /** @description A password that was revoked. A phone's camera folder stays, with its files and its memory. */
+        PasswordRevoked: {
+            /** @description The device's name. */
+            device: string;
+            /** @description The name of the person's token. */
+            person: string;
+        };
         /** @description Effective permissions at and below a path. */
         PathAccess: {
             /** @description The reserved paths above, at and below the path. */
@@ -7346,6 +7570,10 @@ export interface components {
         QueryBackupStatusV1Output: components["schemas"]["BackupStatus"];
         QueryBlobStatV1Input: components["schemas"]["BlobStatInput"];
         QueryBlobStatV1Output: components["schemas"]["Progress"];
+        QueryCameraCheckV1Input: components["schemas"]["CameraCheckInput"];
+        QueryCameraCheckV1Output: components["schemas"]["CameraCheck"];
+        QueryCameraListV1Input: components["schemas"]["NothingInput"];
+        QueryCameraListV1Output: components["schemas"]["CameraFolders"];
         QueryCapsuleExplainV1Input: components["schemas"]["CapsuleExplainInput"];
         QueryCapsuleExplainV1Output: components["schemas"]["Explanation"];
         QueryCapsuleHealthV1Input: components["schemas"]["NothingInput"];
@@ -7481,6 +7709,8 @@ export interface components {
         QueryOperationListV1Output: components["schemas"]["Descriptors"];
         QueryPackageStatusV1Input: components["schemas"]["NothingInput"];
         QueryPackageStatusV1Output: components["schemas"]["Installations"];
+        QueryPasswordListV1Input: components["schemas"]["NothingInput"];
+        QueryPasswordListV1Output: components["schemas"]["PasswordList"];
         QueryPlacementTestV1Input: components["schemas"]["TestInput"];
         QueryPlacementTestV1Output: components["schemas"]["Forecasts"];
         QueryPolicyGetV1Input: components["schemas"]["PolicyGetInput"];

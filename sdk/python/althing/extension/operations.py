@@ -125,6 +125,14 @@ class Queries:
         """Shows how much of a blob this node has. Requires the grant sys/blob_stat."""
         return self._call("query:blob.stat.v1", input)
 
+    def camera_check(self, input: types.QueryCameraCheckV1Input) -> types.QueryCameraCheckV1Output:
+        """Says whether a camera folder would leave a file out, which saves uploading it. Requires the grant sys/get at the path that the input gives (path)."""
+        return self._call("query:camera.check.v1", input)
+
+    def camera_list(self, input: types.QueryCameraListV1Input | None = None) -> types.QueryCameraListV1Output:
+        """Lists the camera folders that the caller may list, with their phones. Requires the grant sys/list."""
+        return self._call("query:camera.list.v1", input)
+
     def capsule_explain(self, input: types.QueryCapsuleExplainV1Input) -> types.QueryCapsuleExplainV1Output:
         """Explains where a file is stored and why, and runs the decision again. Also requires sys/members. Requires the grant sys/get at the path that the input gives (path)."""
         return self._call("query:capsule.explain.v1", input)
@@ -372,6 +380,10 @@ class Queries:
     def package_status(self, input: types.QueryPackageStatusV1Input | None = None) -> types.QueryPackageStatusV1Output:
         """Shows the progress of the installations of shipped packages on this node. Requires the grant sys/put at /.althing."""
         return self._call("query:package.status.v1", input)
+
+    def password_list(self, input: types.QueryPasswordListV1Input | None = None) -> types.QueryPasswordListV1Output:
+        """Lists the caller's device passwords, or everybody's for an owner, without their secrets. Requires no grant."""
+        return self._call("query:password.list.v1", input)
 
     def placement_test(self, input: types.QueryPlacementTestV1Input) -> types.QueryPlacementTestV1Output:
         """Runs an uploaded placement program on a page of files. Also requires sys/list and sys/members. Requires the grant sys/stage."""
@@ -635,6 +647,26 @@ class Actions:
     def board_fault(self, input: types.ActionBoardFaultV1Input) -> types.ActionBoardFaultV1Output:
         """Makes a device of the simulated board fail, or repairs it. Requires the grant node/board_fault."""
         return self._call("action:board.fault.v1", input)
+
+    def camera_add(self, input: types.ActionCameraAddV1Input) -> types.ActionCameraAddV1Output:
+        """Makes a folder remember what it has received, so that a repeated upload adds only new photos. Requires the grant sys/get, list, put and delete at the path that the input gives (folder)."""
+        return self._call("action:camera.add.v1", input)
+
+    def camera_dismiss(self, input: types.ActionCameraDismissV1Input) -> types.ActionCameraDismissV1Output:
+        """Stops reporting a phone as silent, until it has connected again. Requires the grant sys/put."""
+        return self._call("action:camera.dismiss.v1", input)
+
+    def camera_put(self, input: types.ActionCameraPutV1Input) -> types.ActionCameraPutV1Output:
+        """Like action:capsule.put.v1, in any folder, but reports a file that is left out instead of failing. Requires the grant sys/put at the path that the input gives (path)."""
+        return self._call("action:camera.put.v1", input)
+
+    def camera_remove(self, input: types.ActionCameraRemoveV1Input) -> types.ActionCameraRemoveV1Output:
+        """Makes a camera folder an ordinary one. It keeps its files, and forgets what it has received. Requires the grant sys/get, list, put and delete at the path that the input gives (folder)."""
+        return self._call("action:camera.remove.v1", input)
+
+    def camera_resend(self, input: types.ActionCameraResendV1Input) -> types.ActionCameraResendV1Output:
+        """Has phones send a camera folder's deleted files again. Moved and hidden ones stay out. Requires the grant sys/get, list, put and delete at the path that the input gives (folder)."""
+        return self._call("action:camera.resend.v1", input)
 
     def capsule_append(self, input: types.ActionCapsuleAppendV1Input) -> types.ActionCapsuleAppendV1Output:
         """Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Requires the grant sys/put at the path that the input gives (path)."""
@@ -955,6 +987,14 @@ class Actions:
     def package_install(self, input: types.ActionPackageInstallV1Input) -> types.ActionPackageInstallV1Output:
         """Starts to install a package that ships with the node's binary. An extension is only staged. Requires the grant sys/put at /.althing."""
         return self._call("action:package.install.v1", input)
+
+    def password_create(self, input: types.ActionPasswordCreateV1Input) -> types.ActionPasswordCreateV1Output:
+        """Makes a WebDAV password for one of the caller's devices, and for a phone its camera folder. Requires no grant."""
+        return self._call("action:password.create.v1", input)
+
+    def password_revoke(self, input: types.ActionPasswordRevokeV1Input) -> types.ActionPasswordRevokeV1Output:
+        """Revokes a device's password at every member. Only an owner may revoke another person's. Requires no grant."""
+        return self._call("action:password.revoke.v1", input)
 
     def plugin_page(self, input: types.ActionPluginPageV1Input) -> types.ActionPluginPageV1Output:
         """Renders the page of a plugin, and returns a single-use address for showing it in a browser frame. Requires the grant sys/status."""

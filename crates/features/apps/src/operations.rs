@@ -225,7 +225,8 @@ mod tests {
     async fn only_people_list_apps() {
         let node = TestHost::new(Vec::new()).with_capsules().node().await;
         let capsules = node.capsules();
-        let cache = node.dir.path().join("compiled");
+        let data = node.dir.path().to_owned();
+        let cache = data.join("compiled");
         let extensions =
             node.add(|it| Extensions::new(it, &capsules, cache, Duration::from_secs(10)));
         let site = Site {
@@ -237,7 +238,7 @@ mod tests {
             configured: Vec::new(),
         };
         let apps = node.add(|it| {
-            let address = Address::new(it.clone(), &capsules, None);
+            let address = Address::new(it.clone(), &capsules, None, &data);
             Apps::new(it, &capsules, &address, &extensions, site)
         });
         assert!(list(Arc::clone(&apps), context(&node.realm, OWNER), Nothing {}).await.is_ok());

@@ -40,7 +40,7 @@ export function tidying(family: Family): void {
     await press(page, "Make it a camera folder");
     await page.getByText("is now a camera folder.").waitFor();
     await family.node.run("file", "rm", "/roll/a.jpg");
-    await choose(page, [["renamed.jpg", PHOTO]]);
+    await choose(page, [["renamed.jpg", PHOTO]], "Add photos");
     await page.getByText("0 of 1 file added, 1 left out.").waitFor();
     assert.deepEqual(await family.tree("/roll/"), []);
     await checkPage(page);

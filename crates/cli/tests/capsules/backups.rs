@@ -68,6 +68,8 @@ fn incomplete_backup_is_reported_and_not_counted_as_successful() {
     assert_eq!(house.json("backup usb/ --list")["backups"][1]["gaps"], 1);
     let status = house.json("ops call query:backup.status.v1 {}");
     assert_eq!(status["last"]["id"], complete["backup"]["id"]);
+    let reason = status["flaw"]["reason"].as_str().unwrap();
+    assert!(reason.contains("some files") && !reason.contains("/videos"), "{reason}");
     let refused = restore(&house, &User::new(), &[]);
     let id = complete["backup"]["id"].as_str().unwrap();
     assert!(refused.code == 5 && refused.err.contains(&format!("--id {id}")), "{refused:?}");

@@ -18,6 +18,9 @@ use tokio::task::JoinHandle;
 const AHEAD: usize = 4;
 /// Maximum number of lost capsules listed in a warning.
 const PATHS_NAMED_MAX: usize = 10;
+/// The warning about lost capsules for those who may not see their paths.
+pub(super) const LOST_UNNAMED: &str = "no member has all chunks of some files, so they are incomplete in the backup; if \
+    their disk is missing, mount it. Otherwise `althing file verify` shows which they are";
 
 /// Returns a chunk's bytes, or `None` if no member has it.
 type Fetch = JoinHandle<Result<Option<Vec<u8>>>>;

@@ -73,6 +73,14 @@ pub struct Taken {
     pub warnings: Vec<String>,
 }
 
+/// A finished backup, and what it lacks.
+struct Written {
+    backup: Backup,
+    gaps: Vec<String>,
+    /// The gaps without the names of stored files, because all readers see the same status text.
+    public_gaps: Vec<String>,
+}
+
 impl Backups {
     /// `dir` is the node's data directory. A backup on the same disk leaves `reserve_bytes` free.
     /// `webhook` names the credential for the heartbeat, or is empty.
@@ -118,12 +126,12 @@ impl Backups {
         let stop = CancellationToken::new();
         let _stops_the_work = stop.clone().drop_guard();
         let work = Work { backups: Arc::clone(self), runtime: Handle::current(), stop, request };
-        let (backup, gaps) = blocking(move || {
+        let Written { backup, gaps, public_gaps } = blocking(move || {
             let _until_the_work_ends = turn;
             work.backups.write(&work, is_fresh)
         })
         .await?;
-        let mut warnings = gaps.clone();
+        let mut warnings = gaps;
         if backup.recipient.is_none() {
             warnings.push(
                 "the backup is not encrypted, so anybody who gets it can read the whole realm; run `althing key \
@@ -139,7 +147,9 @@ impl Backups {
                  disk or a bucket"
             ));
         }
-        if is_fresh && let Err(error) = schedule::record(self, &place, site, &backup, &gaps).await {
+        if is_fresh
+            && let Err(error) = schedule::record(self, &place, site, &backup, &public_gaps).await
+        {
             warnings.push(format!("the backup was not recorded in the realm: {}", error.message));
         }
         Ok(Taken { place: place.to_string(), backup, warnings })
@@ -152,7 +162,7 @@ impl Backups {
     }
 
     /// Writes the backup and returns it with a list of missing items. Blocking.
-    fn write(&self, work: &Work, is_fresh: bool) -> Result<(Backup, Vec<String>)> {
+    fn write(&self, work: &Work, is_fresh: bool) -> Result<Written> {
         let realm = &self.node.realm;
         let capsules = &self.capsules;
         let archive =
@@ -179,13 +189,17 @@ impl Backups {
             work.request.capsules.then(|| capsules.needed(moment.view(), &self.dir)).transpose()?;
         // Release the view before copying chunks, which may take hours, so log compaction and page reuse can continue.
         drop(moment);
-        if let Some(needed) = needed {
-            gaps.extend(chunks::add(work, &mut writer, &needed)?);
+        let mut public_gaps = gaps.clone();
+        if let Some(needed) = needed
+            && let Some(lost_files) = chunks::add(work, &mut writer, &needed)?
+        {
+            gaps.push(lost_files);
+            public_gaps.push(chunks::LOST_UNNAMED.to_owned());
         }
         let list = serde_json::to_vec(&gaps).map_err(|error| Error::internal(error.to_string()))?;
         add(&mut writer, &Stream::Gaps, &list)?;
         writer.set_gaps(gaps.len() as u64);
-        Ok((writer.finish()?, gaps))
+        Ok(Written { backup: writer.finish()?, gaps, public_gaps })
     }
 
     fn plan(&self, view: &View, request: &Request) -> Result<Plan> {

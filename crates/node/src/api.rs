@@ -6,6 +6,7 @@ pub use crate::{
     house::{House, Outlook, WithoutInput},
     membership::{JoinDraft, Left},
     names::Names,
+    rooms::RoomInput,
     titles::{TitleInput, Titles},
     tokens::{IssueInput, List, Revoked, Shown, TokenInput},
 };
@@ -45,6 +46,8 @@ pub const NAME_LIST: Op<Nothing, Names> = Op::new("query:name.list.v1");
 pub const TITLE_LIST: Op<Nothing, Titles> = Op::new("query:title.list.v1");
 /// Sets the display name of a device, series, automation or person.
 pub const TITLE_SET: Op<TitleInput, Nothing> = Op::new("action:title.set.v1");
+/// Puts a device in a room.
+pub const TITLE_SET_ROOM: Op<RoomInput, Nothing> = Op::new("action:title.set_room.v1");
 /// Creates a token that is valid only on this node.
 pub const TOKEN_CREATE: Op<TokenInput, Shown> = Op::new("action:token.create.v1");
 /// Issues a token that is valid on every node.

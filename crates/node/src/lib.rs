@@ -46,6 +46,7 @@ mod removal;
 mod repair;
 mod restore;
 mod revocation;
+mod rooms;
 mod safeguards;
 mod salvage;
 mod server;

@@ -1,5 +1,6 @@
 //! Operations on titles: user-assigned display names for devices, series, automations and people.
 
+use crate::rooms::{self, RoomInput};
 use crate::{api, names};
 use althing_context::titles::{self, TITLES_MAX, TitleKind};
 use althing_context::{Feature, NodeContext, words::quoted};
@@ -22,6 +23,9 @@ pub struct Titles {
     pub automations: BTreeMap<String, String>,
     /// People's titles, keyed by their token's public key in hexadecimal.
     pub people: BTreeMap<String, String>,
+    /// The rooms of devices, keyed by `NODE/PLUGIN`. Includes only those the caller may read.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub rooms: BTreeMap<String, String>,
 }
 
 /// The title to set, and what it applies to.
@@ -70,6 +74,14 @@ impl Feature for TitleStore {
                 with(&self, set),
             )
             .example(json!({"kind": "series", "id": "mqtt-in/freezer", "title": "Gefriertruhe"})),
+            Operation::local_action(
+                api::TITLE_SET_ROOM,
+                "Puts a device in a room, under which the page shows it.",
+                Requirement::new(SYS, "put").at_name("/readings/", "ID"),
+                rooms::required_grant,
+                with(&self, set_room),
+            )
+            .example(json!({"id": "mqtt-in/freezer", "room": "Cellar"})),
         ]
     }
 }
@@ -102,10 +114,17 @@ async fn list(store: Arc<TitleStore>, context: Context, _: Nothing) -> Result<Ti
     let read = move |view: &View| {
         let mut series = TitleKind::Series.list(view)?;
         series.retain(|id, _| check.present(althing_readings::need(id).path).is_some());
+        let mut rooms = rooms::list(view)?;
+        rooms.retain(|id, _| check.present(althing_readings::need(id).path).is_some());
         let automations = TitleKind::Automation.list(view)?;
-        Ok(Titles { series, automations, people: TitleKind::Person.list(view)? })
+        Ok(Titles { series, automations, people: TitleKind::Person.list(view)?, rooms })
     };
     store.node.read(context.read, read).await
+}
+
+async fn set_room(store: Arc<TitleStore>, _: Context, input: RoomInput) -> Result<Nothing> {
+    rooms::store(&store.node, input).await?;
+    Ok(Nothing {})
 }
 
 async fn set(store: Arc<TitleStore>, _: Context, input: TitleInput) -> Result<Nothing> {

@@ -61,6 +61,9 @@ pub struct Report {
     pub cache_bytes: u64,
     /// Free space on the disk, in bytes. Null if the system does not report it.
     pub free_bytes: Option<u64>,
+    /// The size of the disk, in bytes. Absent if the system does not report it, or the node is older.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk_bytes: Option<u64>,
     /// Whether the disk is too full for new chunks.
     pub full: bool,
     /// Whether enough other keepers have free space to compensate if this disk is full.
@@ -151,6 +154,7 @@ impl Capsules {
                 uploads: this.uploads.count() as u64,
                 cache_bytes: this.results.cache.bytes(),
                 free_bytes,
+                disk_bytes: this.store.local_chunks.disk.size_bytes(),
                 full: full && (keeps || placed > 0),
                 has_stand_ins: rooms.has_choice() && !rooms.are_scarce(),
                 is_other_disk: crate::is_other_disk(&this.options.dir),

@@ -103,6 +103,12 @@ impl Model {
         format!("{}/{}{}", self.hub, file.hub_folder, file.name)
     }
 
+    /// The host name of the model hub.
+    pub fn site(&self) -> &'static str {
+        let address = self.hub.trim_start_matches("https://");
+        address.split_once('/').map_or(address, |(host, _)| host)
+    }
+
     /// Returns the realm path at which `file` is stored.
     pub fn path(&self, file: &File) -> String {
         format!("{MODELS}/{}/{}", self.name, file.name)
@@ -139,5 +145,16 @@ impl Model {
         let kind = if error.kind == Kind::Invalid { Kind::Conflict } else { error.kind };
         let remedy = format!("if this persists, run `althing models install {name} --force`");
         Error::new(kind, format!("the {noun} failed to load ({}); {remedy}", error.message))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{EMBEDDINGS, OCR};
+
+    #[test]
+    fn each_model_names_its_own_download_site() {
+        assert_eq!(OCR.site(), "www.modelscope.cn");
+        assert_eq!(EMBEDDINGS.site(), "huggingface.co");
     }
 }

@@ -16,7 +16,7 @@ use std::{
 };
 
 /// npm packages bundled into the web UI. All others are build-time dependencies.
-const PAGE: [&str; 4] = ["@noble/hashes", "preact", "uplot", "uqr"];
+const PAGE: [&str; 5] = ["@noble/hashes", "lucide-preact", "preact", "uplot", "uqr"];
 /// Tools that embed an interpreter in a guest: (registry, name, file that pins the version, text preceding the
 /// version).
 const RUNTIMES: [(&str, &str, &str, &str); 2] = [

@@ -53,11 +53,14 @@ pub(crate) struct Grant {
     /// Whether an identical grant is reported instead of added again.
     #[arg(skip)]
     is_idempotent: bool,
+    /// What the grant allows, in words, for a command whose user does not think in grants.
+    #[arg(skip)]
+    effect: Option<String>,
 }
 
 impl Grant {
     /// The arguments for an ordinary grant at `prefix`, which is added unless it exists.
-    pub(super) fn at(subject: String, method: String, prefix: String) -> Self {
+    pub(super) fn at(subject: String, method: String, prefix: String, effect: String) -> Self {
         let prefix = Some(prefix);
         Self {
             subject,
@@ -67,6 +70,14 @@ impl Grant {
             expires: None,
             own_role: false,
             is_idempotent: true,
+            effect: Some(effect),
+        }
+    }
+
+    fn report(&self, id: u64) -> String {
+        match &self.effect {
+            Some(effect) => format!("{effect}; `althing revoke {id}` takes that back"),
+            None => format!("grant {id}"),
         }
     }
 }
@@ -116,7 +127,9 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     if args.is_idempotent
         && let Some(id) = id_of(&remote, &wanted).await?
     {
-        return context.out.show(&json!({ "id": id }), || format!("grant {id} exists already"));
+        return context
+            .out
+            .show(&json!({ "id": id }), || format!("nothing changed: {}", args.report(id)));
     }
     if args.own_role {
         let role = subject.strip_prefix("role:").ok_or_else(|| {
@@ -150,7 +163,7 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         let grant = v1::Grant { subject, program, method, prefix, exclusive: true, expires_us: 0 };
         notes.extend(private::reserve(&remote, &names, output.id, grant).await?);
     }
-    show_with_notes(context.out, output.json, format!("grant {}", output.output.id), notes)
+    show_with_notes(context.out, output.json, args.report(output.output.id), notes)
 }
 
 /// Returns the preset that `grant` brings with it. `None` if the caller may not list grants, and so cannot tell.

@@ -77,7 +77,10 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::List { folder } => list(context, folder).await,
         Command::Revoke { id } => revoke(context, id).await,
         Command::Allow { name, folder } => {
-            let args = grant::Grant::at(name, format!("{SYS}/{SHARE}"), rooted(&folder));
+            let folder = rooted(&folder);
+            let effect =
+                format!("{} may share the files in {}", printable(&name), printable(&folder));
+            let args = grant::Grant::at(name, format!("{SYS}/{SHARE}"), folder, effect);
             grant::grant(context, args).await
         }
     }

@@ -41,6 +41,12 @@ pub(crate) const MICROMAMBA: Tool = Tool { name: "micromamba", provide: conda::p
 pub(crate) const WASI: Tool = Tool { name: "compilers and tools for WASI", provide: wasi::provide };
 pub(crate) const MODELS: Tool = Tool { name: "the models", provide: model::provide };
 pub(crate) const CHROMIUM: Tool = Tool { name: "Chromium", provide: browser::provide };
+pub(crate) const WEBKIT: Tool = Tool {
+    name: "WebKit",
+    provide: || {
+        debian::provide_programs(&["WebKitWebDriver", "Xvfb"], &["webkit2gtk-driver", "xvfb"])
+    },
+};
 pub(crate) const PHONE: Tool =
     Tool { name: "the test phone's programs", provide: neighbours::provide_phone };
 pub(crate) const CLANG: Tool = Tool {

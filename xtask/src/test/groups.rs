@@ -13,6 +13,7 @@ use crate::{
     tools::{
         self, BUILDAH, CHROMIUM, DOVECOT, IP, JAVA, MICROMAMBA, MODELS, MOSQUITTO, NEXTEST, NODE,
         PHONE, PODMAN, PROMETHEUS, PROXIES, PYTHON, S3_CLIENTS, UTILITIES, WASI, WEBDAV_CLIENTS,
+        WEBKIT,
     },
 };
 
@@ -213,7 +214,7 @@ const OCR: Step = suite("slow tests: ocr", &[rest("ocr")])
 const PAGE: Step = tests("page", workspace::page)
     .after(&[&BUILD_PROGRAMS])
     .guests(guests::ALL)
-    .needs(&[UTILITIES, CHROMIUM, PHONE, PROXIES, MOSQUITTO, MODELS])
+    .needs(&[UTILITIES, CHROMIUM, WEBKIT, PHONE, PROXIES, MOSQUITTO, MODELS])
     .wants(&[IP])
     .optional(
         35,

@@ -3,6 +3,7 @@
 use crate::config::{Config, operations::Live};
 use crate::house::DutyRecorder;
 use crate::plugins::Plugins;
+use crate::sign_in::SignIns;
 use crate::titles::TitleStore;
 use crate::workers::Workers;
 use crate::{job_types, spokes};
@@ -37,6 +38,7 @@ pub(crate) struct NodeFeatures {
     pub(crate) address: Arc<Address>,
     pub(crate) downloads: Arc<Downloads>,
     pub(crate) passwords: Arc<Passwords>,
+    pub(crate) sign_ins: Arc<SignIns>,
     pub(crate) webdav: althing_webdav::Service,
     pub(crate) extensions: Arc<Extensions>,
     pub(crate) apps: Arc<Apps>,
@@ -83,6 +85,7 @@ impl NodeFeatures {
         all.offer(&downloads, althing_downloads::operations);
         all.add(|_| Arc::new(althing_s3::S3(Arc::clone(&capsules))));
         let passwords = all.add(|node| Passwords::new(node, &capsules, &address, site.local));
+        let sign_ins = all.add(|node| SignIns::new(node, &capsules));
         let webdav = althing_webdav::Service::new(&capsules, &tree);
         all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
         let workers = all.add(|node| Arc::new(Workers(node)));
@@ -125,6 +128,7 @@ impl NodeFeatures {
             address,
             downloads,
             passwords,
+            sign_ins,
             webdav,
             extensions,
             apps,

@@ -304,7 +304,7 @@ impl Host {
     }
 
     /// Charges `cost` to the rate limits of `author` and `caller`.
-    fn rate(&self, caller: &Caller, author: &PublicKey, cost: usize) -> Result<()> {
+    pub(crate) fn rate(&self, caller: &Caller, author: &PublicKey, cost: usize) -> Result<()> {
         self.admission.rate(caller, author, cost)?;
         self.admission.rate_as(caller, cost, |subject| {
             let (kind, name) = subject.split_once(':').unwrap_or_default();

@@ -50,6 +50,7 @@ mod rooms;
 mod safeguards;
 mod salvage;
 mod server;
+mod sign_in;
 mod signers;
 mod spelling;
 mod spokes;

@@ -31,7 +31,7 @@ mod snapshot;
 mod tests;
 
 pub use methods::{metric_name, probe};
-pub use passwords::{Login, Passwords, Signers};
+pub use passwords::{Guesses, Login, Password, PasswordId, Passwords, Signers};
 pub use reply::refuse;
 pub use request::{ROOT, split_url};
 pub use service::{Admitted, Service};

@@ -6,7 +6,7 @@
 use super::app_connections::Slot;
 use super::apps::Destination;
 use super::refusal::Refusal;
-use super::{board, cross_origin, identity, own_pages, page, proxy, push, webdav};
+use super::{board, cross_origin, identity, own_pages, page, proxy, push, sign_in, webdav};
 use crate::host::Host;
 use crate::reach::{ConnectionInfo, Reach, split};
 use althing_address::{Directory, Names};
@@ -19,10 +19,16 @@ use axum::response::{IntoResponse, Redirect, Response};
 use futures::FutureExt as _;
 use std::sync::Arc;
 
-/// Paths that need no token: liveness, readiness, and proof of the node's identity. The only others are page files,
-/// ticket addresses, webhooks, a hub's `/push`, and WebDAV, which checks device passwords.
-const OPEN_PATHS: [&str; 5] =
-    ["/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE, identity::AUTHORITY];
+/// Paths that need no token: liveness, readiness, proof of the node's identity, and sign-in by a code. The only others
+/// are page files, ticket addresses, webhooks, a hub's `/push`, and WebDAV, which checks device passwords.
+const OPEN_PATHS: [&str; 6] = [
+    "/healthz",
+    "/readyz",
+    identity::IDENTITY,
+    identity::CERTIFICATE,
+    identity::AUTHORITY,
+    sign_in::REDEEM,
+];
 const GRPC: &str = "application/grpc";
 
 /// How to handle an accepted request.
@@ -212,7 +218,7 @@ fn unknown_token(token: Option<&str>) -> Error {
     })
 }
 
-fn bearer(headers: &HeaderMap) -> Option<&str> {
+pub(super) fn bearer(headers: &HeaderMap) -> Option<&str> {
     let value = only(headers, header::AUTHORIZATION).ok()??;
     let (scheme, token) = value.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())

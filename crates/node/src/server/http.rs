@@ -5,7 +5,7 @@ use super::{
     refusal::{Refusal, Reply},
 };
 use super::{board, capsules, downloads, events, identity, lending, live, log, mcp, openapi};
-use super::{own_pages, page, push, source, watch, webdav};
+use super::{own_pages, page, push, sign_in, source, watch, webdav};
 use crate::host::{Host, head};
 use crate::metrics;
 use althing_operations::{Descriptors, Freshness, text::decode_base64};
@@ -61,6 +61,9 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route(identity::IDENTITY, get(identity::identity))
         .route(identity::CERTIFICATE, get(identity::certificate))
         .route(identity::AUTHORITY, get(identity::authority))
+        .route(sign_in::REDEEM, post(sign_in::redeem))
+        .route(sign_in::CODE, post(sign_in::code))
+        .route(sign_in::SPARE, post(sign_in::spare))
         .route(althing_spokes::PUSH, get(push::greet).post(push::push))
         .route("/v1/capsules/{*path}", any(capsules::serve))
         .route("/v1/genesis", get(source::genesis))
@@ -205,8 +208,11 @@ async fn no_such_path(uri: Uri) -> Refusal {
 
 /// Reads a body within the size limit and the timeout.
 pub(super) async fn read_body(host: &Host, body: Body) -> Reply<Bytes> {
+    read_body_within(host, body, althing_rpc::REQUEST_BYTES_MAX).await
+}
+
+pub(super) async fn read_body_within(host: &Host, body: Body, limit: usize) -> Reply<Bytes> {
     let patience_ms = host.settings.http.body_timeout_ms;
-    let limit = althing_rpc::REQUEST_BYTES_MAX;
     let read = tokio::time::timeout(Duration::from_millis(patience_ms), to_bytes(body, limit));
     match read.await {
         Ok(Ok(bytes)) => Ok(bytes),

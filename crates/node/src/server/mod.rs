@@ -26,6 +26,7 @@ mod proxy;
 mod push;
 mod refusal;
 mod s3;
+mod sign_in;
 mod source;
 pub(crate) mod waiting;
 mod watch;

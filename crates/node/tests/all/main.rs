@@ -17,4 +17,5 @@ mod live;
 mod openapi;
 mod page;
 pub mod released;
+mod sign_in;
 mod watch;

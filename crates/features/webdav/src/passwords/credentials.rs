@@ -11,35 +11,43 @@ const LETTERS: &[u8] = b"abcdefghjkmnpqrstuvwxyz";
 const LENGTH: usize = 20;
 const GROUP_LENGTH: usize = 4;
 
-/// A password in lower case, without separators.
-pub(super) struct Password(String);
+/// A password or sign-in code in lower case, without separators.
+pub struct Password(String);
 
 /// The hash that names a password's record. It does not unlock anything.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct PasswordId(pub(super) blake3::Hash);
+pub struct PasswordId(pub(super) blake3::Hash);
 
 impl Password {
     pub(super) fn generate() -> Self {
+        Self::with_length(LENGTH)
+    }
+
+    /// Generates `length` random letters, of 4.5 bits each.
+    pub fn with_length(length: usize) -> Self {
         let mut random = rand::rng();
-        let letters = (0..LENGTH).map(|_| LETTERS[random.random_range(0..LETTERS.len())]);
+        let letters = (0..length).map(|_| LETTERS[random.random_range(0..LETTERS.len())]);
         Self(letters.map(char::from).collect())
     }
 
-    pub(super) fn typed(text: &str) -> Self {
+    /// Reads what a person has typed, ignoring case and separators.
+    pub fn typed(text: &str) -> Self {
         Self(text.to_lowercase().chars().filter(|it| it.is_alphanumeric()).collect())
     }
 
-    pub(super) fn in_groups(&self) -> String {
+    /// The form to show, like `abcd-efgh`.
+    pub fn in_groups(&self) -> String {
         let groups = self.0.as_bytes().chunks(GROUP_LENGTH).map(String::from_utf8_lossy);
         groups.collect::<Vec<_>>().join("-")
     }
 
-    pub(super) fn id(&self) -> PasswordId {
+    /// Identifies the password without containing it.
+    pub fn id(&self) -> PasswordId {
         PasswordId(blake3::derive_key("althing password id v1", self.0.as_bytes()).into())
     }
 
     /// The key for which the person's key is wrapped.
-    pub(super) fn key(&self) -> SecretKey {
+    pub fn key(&self) -> SecretKey {
         SecretKey::from_seed(&blake3::derive_key("althing password key v1", self.0.as_bytes()))
     }
 }

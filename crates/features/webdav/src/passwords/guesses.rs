@@ -22,11 +22,11 @@ struct Guess {
 
 /// The recent guesses of each source, oldest first.
 #[derive(Default)]
-pub(super) struct Guesses(Mutex<HashMap<IpAddr, Vec<Guess>>>);
+pub struct Guesses(Mutex<HashMap<IpAddr, Vec<Guess>>>);
 
 impl Guesses {
     /// Counts a password before it is checked, so that parallel requests gain nothing.
-    pub(super) fn admit(&self, source: IpAddr, id: PasswordId, now: Instant) -> Result<()> {
+    pub fn admit(&self, source: IpAddr, id: PasswordId, now: Instant) -> Result<()> {
         let source = network(source);
         let mut sources = self.0.lock();
         if sources.len() >= SOURCES_MAX && !sources.contains_key(&source) {
@@ -51,7 +51,7 @@ impl Guesses {
     }
 
     /// Stops counting a password that turned out to be right.
-    pub(super) fn forgive(&self, source: IpAddr, id: PasswordId) {
+    pub fn forgive(&self, source: IpAddr, id: PasswordId) {
         if let Some(guesses) = self.0.lock().get_mut(&network(source)) {
             guesses.retain(|guess| guess.id != id);
         }

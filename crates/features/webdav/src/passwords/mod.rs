@@ -12,6 +12,8 @@ mod phone;
 mod store;
 mod sweep;
 
+pub use credentials::{Password, PasswordId};
+pub use guesses::Guesses;
 pub use login::Login;
 pub use people::Signers;
 
@@ -21,7 +23,6 @@ use althing_context::{Feature, NodeContext, RunningNode};
 use althing_operations::{Caller, Operation};
 use althing_protocol::{Error, Result, TOKEN_ROLE};
 use credentials::Credentials;
-use guesses::Guesses;
 use http::HeaderMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, OnceLock, Weak};

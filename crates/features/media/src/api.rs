@@ -2,6 +2,8 @@
 
 pub use crate::{
     companions::{Companions, CompanionsInput},
+    cover::{FolderCover, FolderCoverInput},
+    discretion::PhotoCollection,
     files::{MediaListInput, MediaPage, MediaShowInput, SetDateInput},
     item::{DateDetail, DateSource, MediaItem},
     thumbnails::ThumbnailInput,
@@ -20,6 +22,8 @@ pub const MEDIA_THUMBNAIL: Op<ThumbnailInput, Thumbnail> = Op::new("query:media.
 pub const MEDIA_LIST: Op<MediaListInput, MediaPage> = Op::new("query:media.list.v1");
 /// Lists pictures and videos by date.
 pub const MEDIA_TIMELINE: Op<TimelineInput, TimelinePage> = Op::new("query:media.timeline.v1");
+/// Returns the cover and the counts of a folder.
+pub const MEDIA_COVER: Op<FolderCoverInput, FolderCover> = Op::new("query:media.cover.v1");
 /// Lists the other copies of the given photos.
 pub const MEDIA_COPIES: Op<CopiesInput, Copies> = Op::new("query:media.copies.v1");
 /// Returns the date of one file.

@@ -6,6 +6,8 @@
 //!   the leader:   dates/ ─> the facts of each capsule ───────────────────┘
 //!
 //!   companions, takeout: the files that belong to a photo, and are hidden with it
+//!   cover: a folder's picture and counts
+//!   discretion: which photos show without being asked for
 //!   pair: which picture and video form a Live Photo
 //! ```
 //!
@@ -14,8 +16,10 @@
 pub mod api;
 mod clutter;
 mod companions;
+mod cover;
 mod dates;
 mod decoder;
+mod discretion;
 mod files;
 mod item;
 mod media_file;

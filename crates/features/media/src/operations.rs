@@ -3,10 +3,10 @@
 use crate::{
     Media,
     api::{
-        self, CompanionsInput, CopiesInput, MediaListInput, MediaShowInput, SetDateInput,
-        ThumbnailInput, TimelineInput,
+        self, CompanionsInput, CopiesInput, FolderCoverInput, MediaListInput, MediaShowInput,
+        SetDateInput, ThumbnailInput, TimelineInput,
     },
-    companions, files, thumbnails, timeline,
+    companions, cover, files, thumbnails, timeline,
 };
 use althing_capsules::{need, path::rooted};
 use althing_operations::{GrantTemplate, Operation, Quantifier, RequiredGrant, Requirement, with};
@@ -43,6 +43,15 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             with(media, timeline::page),
         )
         .example(json!({"path": "/photos", "recursive": true})),
+        Operation::query(
+            api::MEDIA_COVER,
+            "Counts the files of a folder and chooses a cover, leaving out its private subfolders.",
+            at_path("list"),
+            // Access is checked by the capsule listing, as above.
+            |_: &FolderCoverInput| Ok(None::<RequiredGrant>),
+            with(media, cover::of_folder),
+        )
+        .example(json!({"path": "/photos"})),
         Operation::query(
             api::MEDIA_COPIES,
             "Names the other files that have the same content as these pictures and videos.",

@@ -86,6 +86,49 @@ fn private_files_affect_no_tile_count_or_version_of_others() {
 }
 
 #[test]
+fn collections_and_covers_volunteer_nothing_private() {
+    const BEN: &str = "--token-file ben.token";
+    let house = House::new();
+    house.says("token new ann --role household --out ann.token");
+    house.says("token new ben --role household --out ben.token");
+    let shared = "/photos/a.jpg";
+    let from_phone = "/photos/ann/pixel/b.jpg";
+    for path in [shared, from_phone, "/photos/ann/c.jpg", "/receipts/d.jpg"] {
+        // Identical files would share a tile.
+        house.put(path, [PHOTO, path.as_bytes()].concat());
+    }
+    house.says("camera add /photos/ann/pixel");
+    house.says("private add /photos/ann ann");
+    house.says("private add /photos/ann ben");
+    assert_eq!(paths(&timeline(&house, BEN, "/")).len(), 4);
+
+    let only = |caller: &str, only: &str| {
+        ask(&house, caller, "timeline", &json!({"recursive": true, "only": only}))
+    };
+    assert_eq!(paths(&only(ANN, "personal")), [from_phone, shared]);
+    let household = only(ANN, "household");
+    assert_eq!(paths(&household), [shared]);
+    assert_eq!(household["summary"]["days"], json!({"1965-06-12": 1}));
+    for other in [BEN, OWNER] {
+        assert_eq!(paths(&only(other, "personal")), [shared]);
+    }
+
+    let cover = |path: &str| ask(&house, ANN, "cover", &json!({"path": path}));
+    assert_eq!(cover("/photos")["files"], 1);
+    assert_eq!(cover("/photos")["cover"]["capsule"]["path"], shared);
+    assert_eq!(cover("/photos/ann/pixel")["cover"]["capsule"]["path"], from_phone);
+    assert_eq!(
+        cover("/photos/ann"),
+        json!({"private": true, "files": 0, "photos": 0, "complete": true})
+    );
+    assert_eq!(
+        cover("/receipts"),
+        json!({"private": false, "files": 1, "photos": 0, "complete": true})
+    );
+    house.ends(r#"ops call query:media.cover.v1 '{"path": "/photos/ann"}'"#, 4, "reserves it");
+}
+
+#[test]
 fn showing_and_hiding_pair_a_video_only_on_evidence() {
     let house = House::new();
     for (folder, created, video) in [

@@ -4,7 +4,7 @@ use super::{
     changes::{Changes, Rights},
     order::{Clock, Order},
 };
-use crate::{Media, clutter::is_clutter, media_file::MediaFile};
+use crate::{Media, clutter::is_clutter, discretion::Filter, media_file::MediaFile};
 use althing_capsules::{FolderPath, Listing, Selection, limits::PAGE_ITEMS_MAX};
 use althing_operations::Context;
 use althing_protocol::{Kind, Result};
@@ -12,6 +12,8 @@ use althing_realm::Freshness;
 use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) const ENTRIES_MAX: usize = 100_000;
+/// The home page and the Photos page show different parts of one index.
+const ORDERS_MAX: usize = 2;
 
 #[derive(Clone, PartialEq)]
 pub(super) struct Scope {
@@ -45,7 +47,8 @@ pub(super) struct Index {
     entries: Entries,
     /// The first path that did not fit. Nothing from there on is indexed.
     cut_at: Option<Arc<str>>,
-    order: Option<Arc<Order>>,
+    /// The newest first.
+    orders: Vec<Arc<Order>>,
 }
 
 impl Index {
@@ -56,7 +59,7 @@ impl Index {
             rights: None,
             entries: Entries::new(),
             cut_at: None,
-            order: None,
+            orders: Vec::new(),
         }
     }
 
@@ -82,10 +85,15 @@ impl Index {
     }
 
     /// Returns the tiles, sorting them only if something has changed. Blocks.
-    pub(super) fn order(&mut self, clock: Clock) -> Arc<Order> {
-        let kept = self.order.take().filter(|order| order.clock == clock);
-        let order = kept.unwrap_or_else(|| Arc::new(Order::new(self, clock)));
-        Arc::clone(self.order.insert(order))
+    pub(super) fn order(&mut self, clock: Clock, filter: Option<Filter>) -> Arc<Order> {
+        let kept = self.orders.iter().find(|order| order.clock == clock && order.filter == filter);
+        if let Some(order) = kept {
+            return Arc::clone(order);
+        }
+        let order = Arc::new(Order::new(self, clock, filter));
+        self.orders.insert(0, Arc::clone(&order));
+        self.orders.truncate(ORDERS_MAX);
+        order
     }
 
     /// Catches up with this node's state. After an error, the next call rebuilds the index.
@@ -114,7 +122,7 @@ impl Index {
 
     /// Replaces all entries in `folder`.
     async fn scan(&mut self, media: &Media, context: &Context, folder: &FolderPath) -> Result<()> {
-        self.order = None;
+        self.orders.clear();
         self.entries.retain(|path, _| !folder.contains(path));
         // The caller may lack a grant for `folder` itself, so list the scope from there on.
         let mut next = Some(folder.to_string());
@@ -150,7 +158,7 @@ impl Index {
         };
         let entry = self.entries_of(media, context, listing).await?.remove(path);
         if self.entries.remove(path).is_some() || entry.is_some() {
-            self.order = None;
+            self.orders.clear();
         }
         if let Some(entry) = entry {
             self.insert(path.into(), entry);

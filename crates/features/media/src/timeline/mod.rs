@@ -15,7 +15,12 @@ mod order;
 
 pub(crate) use cache::Cache;
 
-use crate::{Media, item::MediaItem, media_file::MediaFile};
+use crate::{
+    Media,
+    discretion::{Filter, PhotoCollection},
+    item::MediaItem,
+    media_file::MediaFile,
+};
 use althing_capsules::FolderPath;
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
@@ -44,6 +49,9 @@ pub struct TimelineInput {
     /// Include subfolders, and show identical files once.
     #[serde(default)]
     pub recursive: bool,
+    /// Show only these photos. Default: all that the caller may list.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub only: Option<PhotoCollection>,
     /// The caller's time zone, like `Europe/Berlin`. Determines the day for capture times known only in UTC.
     pub time_zone: Option<String>,
     /// The caller's UTC offset, used if `time_zone` is absent or unknown to the node.
@@ -117,7 +125,11 @@ pub(crate) async fn page(
     };
     let scope = Scope { folder: FolderPath::new(&input.path), is_recursive: input.recursive };
     let mut index = cache::current(&media, &context, scope).await?;
-    let order = blocking(move || Ok(index.order(clock))).await?;
+    let filter = match input.only {
+        Some(collection) => Some(Filter::of(&media, &context, collection).await?),
+        None => None,
+    };
+    let order = blocking(move || Ok(index.order(clock, filter))).await?;
 
     let centre = input.around.and_then(|path| order.position(&path));
     let first = centre.map_or(input.offset, |position| position.saturating_sub(limit / 2));

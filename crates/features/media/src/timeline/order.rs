@@ -3,6 +3,7 @@
 use super::{TimelineSummary, index::Index};
 use crate::{
     MediaKind,
+    discretion::Filter,
     media_file::{Certainty, MediaFile},
     pair,
 };
@@ -44,6 +45,7 @@ pub(super) struct Tile {
 /// One version of a timeline.
 pub(super) struct Order {
     pub(super) clock: Clock,
+    pub(super) filter: Option<Filter>,
     pub(super) version: String,
     pub(super) tiles: Vec<Tile>,
     pub(super) guessed: HashMap<NaiveDate, usize>,
@@ -51,8 +53,9 @@ pub(super) struct Order {
 }
 
 impl Order {
-    pub(super) fn new(index: &Index, clock: Clock) -> Self {
-        let files = Vec::from_iter(index.files().cloned());
+    pub(super) fn new(index: &Index, clock: Clock, filter: Option<Filter>) -> Self {
+        let is_shown = |path: &str| filter.as_ref().is_none_or(|filter| filter.shows(path));
+        let files: Vec<_> = index.files().filter(|file| is_shown(&file.path)).cloned().collect();
         let mut tiles = join_pairs(&files, clock);
         if index.scope.is_recursive {
             merge_copies(&mut tiles);
@@ -68,7 +71,7 @@ impl Order {
             *guessed.entry(tile.time.date()).or_default() += 1;
         }
         let folders = Vec::from_iter(index.folders().take(FOLDERS_MAX).map(str::to_owned));
-        let others = index.len() - files.len() - folders.len();
+        let others = index.len() - index.files().count() - folders.len();
         let summary = TimelineSummary {
             days,
             videos: tiles.iter().filter(|tile| tile.file.kind == MediaKind::Video).count(),
@@ -77,7 +80,7 @@ impl Order {
             folders,
             complete: index.is_complete(),
         };
-        Self { clock, version: version(&summary, &tiles), tiles, guessed, summary }
+        Self { clock, filter, version: version(&summary, &tiles), tiles, guessed, summary }
     }
 
     pub(super) fn position(&self, path: &str) -> Option<usize> {

@@ -46,6 +46,17 @@ pub(crate) fn stem(path: &str) -> Option<&str> {
     Some(path.rsplit_once('.')?.0)
 }
 
+/// Whether, going by their kinds alone, `namesake` could have to be hidden with `photo`.
+pub(crate) fn may_follow(photo: &str, namesake: &str) -> bool {
+    matches!(
+        MediaKind::of_name(photo).zip(MediaKind::of_name(namesake)),
+        Some(
+            (MediaKind::Picture, MediaKind::Raw | MediaKind::Video)
+                | (MediaKind::Raw, MediaKind::Picture)
+        )
+    )
+}
+
 /// Whether two files of the same name are the raw file and the picture of one shot.
 pub(crate) fn are_raw_twins(one: &MediaFile, other: &MediaFile) -> bool {
     let kinds = [one.kind, other.kind];

@@ -43,7 +43,6 @@ pub(crate) async fn source(
     }
     let object = Object::open(call, &from, version_id.as_deref()).await?;
     Conditions::with_prefix("x-amz-copy-source-", &call.headers).check(&object)?;
-    call.capsules.note_private_copy(&call.context, &object.found, &to.path)?;
     if version_id.is_none() && object.found.path() != from.path {
         // A camera folder has stored the caller's upload under another name.
         from = Place { path: object.found.path().into(), is_raw: from.is_raw, sent: None };
@@ -139,6 +138,7 @@ async fn link(
 /// destination has the same policy; otherwise arranges for the next delete of the source to be rejected.
 pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> Answer<()> {
     if call.capsules.admit_result_copy(&source.found, &source.measure, &to.path).await? {
+        call.capsules.note_private_copy(&call.context, &source.found, &to.path).boxed().await?;
         return Ok(());
     }
     let reason = "the copy would contain the transformed file instead of the original; copy";

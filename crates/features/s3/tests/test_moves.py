@@ -25,6 +25,8 @@ class Hiding(test_clients.Clients):
         self.assertEqual(self.keys(), [f"mine/{name}" for name in self.NAMES])
         for name in self.NAMES:
             self.assertEqual(self.get(f"mine/{name}"), name.encode())
+        trash = self.node.althing("file", "list", f"/{self.bucket}/open", "--deleted")
+        self.assertNotIn("1.jpg", str(trash))
 
     def test_companions_follow_the_delete_and_can_still_be_copied(self) -> None:
         self.copy("1.jpg")
@@ -35,8 +37,6 @@ class Hiding(test_clients.Clients):
         self.copy(self.PREVIEW)
         self.s3.delete_object(**self.at(f"open/{self.PREVIEW}"))
         self.check_hidden()
-        trash = self.node.althing("file", "list", f"/{self.bucket}/open", "--deleted")
-        self.assertNotIn("1.jpg", str(trash))
 
     def test_rclone_moves_the_folder_without_an_error(self) -> None:
         self.rclone("move", f"{self.remote}/open", f"{self.remote}/mine")
@@ -48,6 +48,28 @@ class Hiding(test_clients.Clients):
         copied = self.s3.upload_part_copy(**upload, PartNumber=1, CopySource=self.at("open/1.jpg"))
         part = {"PartNumber": 1, "ETag": copied["CopyPartResult"]["ETag"]}
         self.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [part]})
+        self.s3.delete_object(**self.at("open/1.jpg"))
+        self.check_hidden()
+
+    def enable_versioning(self) -> None:
+        self.node.client().put_bucket_versioning(
+            Bucket=self.bucket, VersioningConfiguration={"Status": "Enabled"}
+        )
+
+    def test_companions_follow_a_delete_by_version_id(self) -> None:
+        self.enable_versioning()
+        self.copy("1.jpg")
+        self.s3.delete_object(**self.at("open/1.jpg"), VersionId="null")
+        self.check_hidden()
+
+    def test_a_move_does_not_bring_back_the_previous_version(self) -> None:
+        self.enable_versioning()
+        self.put("open/1.jpg", b"draft")
+        self.put("open/1.jpg", b"1.jpg")
+        self.copy("1.jpg")
+        newest = self.head("open/1.jpg")["VersionId"]
+        with self.assertRaisesRegex(self.s3.exceptions.ClientError, "without a version id"):
+            self.s3.delete_object(**self.at("open/1.jpg"), VersionId=newest)
         self.s3.delete_object(**self.at("open/1.jpg"))
         self.check_hidden()
 

@@ -30,6 +30,8 @@ pub struct Change {
     pub version_id: VersionId,
     /// The cached destination of a put or copy, so that later steps need not read the state again.
     pub(crate) target: Option<Box<Target>>,
+    /// Whether the file at `target` is new to the realm, and not a copy.
+    pub(crate) is_upload: bool,
     /// The size of a put before its transforms, if any ran.
     pub(crate) sent_bytes: Option<u64>,
     /// The moves that this change performs, which shared links follow.
@@ -157,6 +159,7 @@ impl Capsules {
     /// # Errors
     /// `conflict` when a path does not have the expected revision, and any error from the realm.
     pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
+        self.refuse_late_companion(context, &change).await?;
         self.update_links(context, &change).await?;
         let instructions = change.instructions(self.is_for_mount(&change).await?);
         change.check_holds(&self.realm, Freshness::Local).await?;
@@ -199,6 +202,7 @@ impl Capsules {
             let index = Some(self.commit(context, change).await?);
             return Ok(Concluded { index, unsigned: None });
         }
+        self.refuse_late_companion(context, &change).await?;
         self.update_links(context, &change).await?;
         change.check_holds(&self.realm, Freshness::Local).await?;
         let action = self.is_for_mount(&change).await?.then(|| "action:capsule.write.v1".into());

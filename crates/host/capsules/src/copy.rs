@@ -6,6 +6,7 @@ use crate::{
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, now_us};
+use futures::FutureExt;
 use std::sync::Arc;
 
 /// Maximum earlier UUIDs in a record. They let the trash recognise a file that policies have rewritten.
@@ -51,6 +52,9 @@ impl Capsules {
         let details = record.details.clone();
         target.is_raw = target.rule.writer() == details.written_by;
         let is_too_plain = target.packing().encrypts() && !details.is_encrypted;
+        let mut id = details.id;
+        let to = target.path.clone();
+        let is_unlisted = target.is_mounted || !access::may(context, "get", &to);
         let change = if target.transforms() || is_too_plain {
             let content_type = Some(details.content_type);
             let etag = Some(details.etag);
@@ -59,14 +63,19 @@ impl Capsules {
             target.announced.attributes = attributes.clone();
             let received = self.store_for(target, source.original(&self.store, WHOLE)).await?;
             let sealed = self.seal(context, &received, attributes).await?;
-            let (change, _) = sealed.amend(|new| {
+            let (mut change, _) = sealed.amend(|new| {
+                id = new.id;
                 new.notes = details.notes;
                 new.earlier_ids = record.details.ids().take(EARLIER_IDS_MAX).collect();
             })?;
+            change.is_upload = false;
             change
         } else {
             target.write(&record)?.holding(self.store.ledger.hold(&record.links))
         };
+        if is_unlisted || id != record.details.id {
+            self.note_copy_as(context, &source, &to, Some(id)).boxed().await?;
+        }
         // Require the source to still exist at commit, which guarantees that its chunks do too.
         if !source.is_old() {
             return Ok(change.expect(&source.path, Some(source.revision)));

@@ -231,6 +231,7 @@ impl Capsules {
         let mut record = received.record(attributes);
         self.keep_correction(&now.path, &mut record.details).await?;
         let mut change = now.write(&record)?.holding(Arc::clone(&received.content.hold));
+        change.is_upload = true;
         change.sent_bytes = received.sent_bytes;
         Ok(change)
     }

@@ -110,7 +110,11 @@ async fn remove(remote: &Remote, path: &str, args: &Args) -> Outcome {
     let batch = Batch::new(remote.out, Some(items.iter().map(|item| item.size).sum()));
     let all = batch.run("removed", items, async |item, _| {
         let input = RemoveInput { path: item.path, ..RemoveInput::default() };
-        let index = remote.transact(CAPSULE_REMOVE, &input).await?;
+        let index = match remote.transact(CAPSULE_REMOVE, &input).await {
+            // It may have followed its photo into a private folder since the listing.
+            Err(error) if error.kind == Kind::NotFound => None,
+            removed => removed?,
+        };
         Ok(Done { bytes: item.size, index })
     });
     all.await

@@ -39,8 +39,9 @@ pub(crate) async fn of_copy(remote: &Remote, from: &str, to: &str) -> Option<Str
 pub(crate) async fn of_hiding(remote: &Remote, from: &str) -> Vec<String> {
     let input = TrashListInput { path: from.into(), limit: Some(1), ..Default::default() };
     let trash = remote.send(TRASH_LIST, &input).await;
-    let versions = trash.is_ok_and(|it| !it.versions.is_empty()).then(|| trash_note(from));
-    let mut notes = Vec::from_iter(versions);
+    // A file's own versions are hidden with it.
+    let has_others = trash.is_ok_and(|page| page.versions.iter().any(|it| it.path != from));
+    let mut notes = Vec::from_iter(has_others.then(|| trash_note(from)));
     notes.extend(snapshot_note(remote, from).await);
     notes.extend(source_note(remote, from).await);
     notes.extend(copy_notes(remote, from).await);
@@ -80,8 +81,8 @@ async fn snapshot_note(remote: &Remote, path: &str) -> Option<String> {
         count => format!(" (and {count} more)"),
     };
     let note = format!(
-        "the snapshot {} of {}{older} keeps what {path} had then. Owners can bring that back, and others \
-         any earlier versions, until the snapshot is removed; see: althing file snapshot list",
+        "the snapshot {} of {}{older} keeps what {path} had then. Owners can bring that back \
+         until the snapshot is removed; see: althing file snapshot list",
         newest.name, newest.folder
     );
     Some(printable(&note).into())
@@ -89,8 +90,8 @@ async fn snapshot_note(remote: &Remote, path: &str) -> Option<String> {
 
 fn trash_note(path: &str) -> String {
     format!(
-        "earlier versions stay open to others in the trash; an owner destroys them with: althing \
-         file empty-trash {}",
+        "any files that were deleted there stay open to others in the trash; an owner destroys them \
+         with: althing file empty-trash {}",
         shell_word(path)
     )
 }

@@ -2,16 +2,25 @@
 
 use super::{
     HEIC, PHOTO,
-    timeline::{ANN, HEIC_TAKEN, clip, timeline},
+    timeline::{ANN, HEIC_TAKEN, clip},
 };
-use althing_harness::House;
+use althing_harness::{Cluster, House, Machine, User, words};
 use serde_json::json;
 
 fn household() -> House {
-    let house = House::new();
+    with_ann(House::new())
+}
+
+fn with_ann(house: House) -> House {
     house.says("token new ann --role household --out ann.token");
     house.says("private add /home/ann ann");
     house
+}
+
+fn put_all(house: &House, folder: &str, names: &[&str]) {
+    for name in names {
+        house.put(&format!("{folder}/{name}"), name);
+    }
 }
 
 fn assert_private(house: &House, path: &str, content: &str) {
@@ -21,7 +30,7 @@ fn assert_private(house: &House, path: &str, content: &str) {
 #[test]
 fn every_move_operation_takes_companions_along_and_renames_them() {
     let house = household();
-    let names = ["@eaDir/NAME.jpg/XL.jpg", ".@__thumb/s800NAME.jpg", "NAME.xmp", "NAME.jpg"];
+    let names = ["NAME.jpg", "@eaDir/NAME.jpg/XL.jpg", ".@__thumb/s800NAME.jpg", "NAME.xmp"];
     house.put("/nas/@eaDir/other.jpg/XL.jpg", "unrelated");
     for (operation, source) in
         [("vdfs.move_files", "from"), ("capsule.move", "from"), ("vdfs.move_entry", "entry")]
@@ -64,12 +73,136 @@ fn companions_replace_nothing_and_may_be_moved_again() {
 fn videos_and_raw_files_follow_only_on_evidence() {
     let house = household();
     house.put("/roll/a.heic", HEIC);
-    house.put("/roll/a.mov", clip(HEIC_TAKEN));
     house.put("/roll/@eaDir/a.mov/XL.jpg", "preview");
     // The name makes these raw files, and the content dates them.
     house.put("/roll/a.dng", HEIC);
     house.put("/roll/a.nef", PHOTO);
-    timeline(&house, ANN, "/roll");
+    // The leader reads new files only once a second, so the move usually has to read this one.
+    house.put("/roll/a.mov", clip(HEIC_TAKEN));
     house.ends(&format!("{ANN} file mv /roll/a.heic /home/ann/"), 0, "4 files");
     assert_eq!(house.paths("/roll/"), ["/roll/a.nef"]);
+}
+
+#[test]
+fn companions_follow_between_private_folders_if_a_reader_is_lost() {
+    let house = household();
+    house.says("private add /parents ann local");
+    put_all(&house, "/parents", &["a.jpg", "a.xmp", "b.jpg", "b.xmp"]);
+    house.says(&format!("{ANN} file mv /parents/a.jpg /home/ann/"));
+    house.says(&format!("{ANN} file mv /parents/b.jpg /parents/c.jpg"));
+    assert_eq!(house.paths("/parents/"), ["/parents/b.xmp", "/parents/c.jpg"]);
+    assert_private(&house, "a.xmp", "a.xmp");
+}
+
+#[test]
+fn every_delete_after_a_private_copy_hides_the_companions() {
+    let house = household();
+    for (name, delete) in [
+        ("a", "file rm /photos/a.jpg"),
+        ("b", r#"ops call action:vdfs.delete_entry.v1 '{"entry": "/photos/b.jpg"}'"#),
+    ] {
+        house.put(&format!("/photos/{name}.jpg"), "photo");
+        house.put(&format!("/photos/{name}.xmp"), "position");
+        house.put(&format!("/processed_photos/{name}.jpg.jpg"), "small");
+        house.says(&format!("{ANN} file cp /photos/{name}.jpg /home/ann/"));
+        house.says(&format!("{ANN} {delete}"));
+        assert!(house.paths("/").is_empty(), "{delete}");
+        assert_private(&house, &format!("{name}.xmp"), "position");
+    }
+
+    put_all(&house, "/photos", &["1.jpg", "1.xmp", "@eaDir/1.jpg/XL.jpg"]);
+    house.says(&format!("{ANN} file cp /photos /home/ann/all"));
+    house.says(&format!("{ANN} file rm /photos --recursive --yes"));
+    assert!(house.paths("/").is_empty());
+    assert!(!house.says("file list --deleted").contains("/photos/"));
+}
+
+#[tokio::test]
+async fn another_member_completes_the_move_of_a_rewritten_copy() {
+    let mut cluster = Cluster::with(1, &[]).await;
+    cluster.add_as("learner", Machine::new(&[])).await;
+    let first = &cluster.machines[0].user;
+    let second = &cluster.machines[1].user;
+    let token = first.path("ann.token").display().to_string();
+    first.says(&["token", "new", "ann", "--role", "household", "--out", &token]);
+    first.says(&words("private add /home/ann ann"));
+    first.write("plain.yaml", "encryption: none");
+    first.says(&["policy", "set", "/plain", first.path("plain.yaml").to_str().unwrap()]);
+    for path in ["/plain/a.jpg", "/plain/a.xmp"] {
+        assert_eq!(first.run_with(&["file", "put", "-", path], path.as_bytes()).code, 0);
+    }
+    let ann =
+        |user: &User, line: &str| user.says(&words(&format!("--token-file '{token}' {line}")));
+    ann(first, "file cp /plain/a.jpg /home/ann/");
+    ann(first, "file mv /home/ann/a.jpg /home/ann/b.jpg");
+    ann(second, "file rm /plain/a.jpg");
+    assert_eq!(ann(first, "file get /home/ann/b.xmp -").trim(), "/plain/a.xmp");
+    for listing in ["file list -r /", "file list --deleted"] {
+        assert!(!first.says(&words(listing)).contains("/plain/"), "{listing}");
+    }
+}
+
+#[test]
+fn without_a_decoder_namesakes_are_neither_paired_nor_left_behind() {
+    let house = with_ann(House::of(User::new(), &["--set", "ai.run_models=false"]));
+    put_all(&house, "/roll", &["a.jpg", "a.dng", "b.jpg", "b.mov", "c.jpg"]);
+    for photo in ["a.jpg", "a.dng", "b.jpg"] {
+        house.ends(&format!("{ANN} file mv /roll/{photo} /home/ann/"), 5, "the same shot");
+    }
+    house.says(&format!("{ANN} file mv /roll/c.jpg /home/ann/"));
+    house.ends(&format!("{ANN} file mv /roll /home/ann/"), 0, "4 files");
+}
+
+#[test]
+fn companion_that_cannot_follow_stops_the_move() {
+    let house = household();
+    put_all(&house, "/nas", &["a.jpg", "@eaDir/a.jpg/XL.jpg", "b.jpg", "b.xmp"]);
+    house.says("grant local sys/put|delete --prefix /nas/@eaDir --exclusive");
+    house.ends(&format!("{ANN} file mv /nas/a.jpg /home/ann/"), 4, "may not move /nas/@eaDir/");
+    house.says("private add /nas/secret.jpg ann");
+    house.ends(&format!("{ANN} file mv /nas/b.jpg /nas/secret.jpg"), 5, "would still see it");
+    assert_eq!(house.paths("/nas/").len(), 4);
+}
+
+#[test]
+fn late_companions_are_refused_until_another_photo_takes_the_name() {
+    let house = household();
+    house.put("/nas/a.jpg", "secret");
+    house.says(&format!("{ANN} file mv /nas/a.jpg /home/ann/"));
+    house.user.write("late", "secret");
+    let late = ["@eaDir/a.jpg/XL.jpg", "a.xmp", "a.jpg.json"];
+    for name in late {
+        house.ends(&format!("file put late /nas/{name}"), 5, "moved to a private folder");
+    }
+    put_all(&house, "/nas", &["@eaDir/b.jpg/XL.jpg", "a.jpg"]);
+    put_all(&house, "/nas", &late);
+}
+
+#[test]
+fn android_previews_must_be_hidden_first() {
+    let house = household();
+    put_all(&house, "/DCIM", &["Camera/a.jpg", ".thumbnails/17.jpg"]);
+    for source in ["/DCIM/Camera/a.jpg", "/DCIM/Camera"] {
+        house.ends(&format!("{ANN} file mv {source} /home/ann/"), 5, "/DCIM/.thumbnails");
+    }
+    for source in ["/DCIM/.thumbnails", "/DCIM/Camera/a.jpg"] {
+        house.says(&format!("{ANN} file mv {source} /home/ann/"));
+    }
+    assert!(house.paths("/").is_empty());
+}
+
+#[test]
+fn earlier_versions_are_hidden_by_a_move_but_not_by_a_private_copy() {
+    let house = household();
+    for content in ["uncropped", "cropped"] {
+        house.put("/nas/hidden.jpg", content);
+        house.put("/nas/shared.jpg", content);
+    }
+    house.says(&format!("{ANN} file mv /nas/hidden.jpg /home/ann/"));
+    house.says(&format!("{ANN} file cp /nas/shared.jpg /home/ann/"));
+    house.says("file mv /nas/shared.jpg /nas/renamed.jpg");
+    house.says("file undelete /nas");
+    assert_eq!(house.paths("/nas/"), ["/nas/renamed.jpg", "/nas/shared.jpg"]);
+    house.says(&format!("{ANN} file undelete /nas/hidden.jpg"));
+    assert_eq!(house.bytes("file get /nas/hidden.jpg"), b"uncropped");
 }

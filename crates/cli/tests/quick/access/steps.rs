@@ -200,11 +200,12 @@ fn an_expired_token_stays_expired() {
 fn a_mistake_at_the_boundary_of_a_private_folder_is_reported() {
     let home = Home::new();
     home.token("ann", "--role household");
-    home.file("/photos/a", "first");
-    home.file("/photos/a", "second");
+    home.file("/photos/a", "kept");
+    home.file("/photos/old", "deleted");
+    home.does("capsule rm /photos/old");
     assert!(home.does("private add /home/ann ann role:parnets").contains("has no member"));
     for (line, note) in [
-        ("as ann capsule mv /photos/a /home/ann/", "earlier versions stay open"),
+        ("as ann capsule mv /photos /home/ann", "deleted there stay open"),
         ("as ann capsule cp /home/ann/a /photos/b", "/photos/b is not"),
         ("as ann kv put home/ann/diary dear", "if you mean /home/ann/diary"),
         ("as ann kv put /home/Ann/diary dear", "if you mean /home/ann/diary"),

@@ -4,6 +4,7 @@
 mod exported;
 mod follow;
 mod name;
+mod on_demand;
 mod read;
 mod subject;
 mod xmp;
@@ -11,6 +12,7 @@ mod xmp;
 pub use exported::ExportedXmp;
 pub(crate) use follow::follow;
 pub(crate) use name::date_in_name;
+pub(crate) use on_demand::read_now;
 pub use xmp::{XMP_SUFFIXES, xmp_paths};
 
 use althing_capsules::Found;

@@ -16,6 +16,10 @@ use zeroize::Zeroizing;
 /// Key prefix for extracted metadata, followed by `UUID/NAME`.
 const FACTS: &str = "/.althing/nodes/facts/";
 
+pub(crate) fn fact_key(id: Uuid, name: &str) -> String {
+    format!("{FACTS}{id}/{name}")
+}
+
 impl Found {
     /// Returns the extracted metadata value `name`, if one is stored. Blocks.
     pub fn fact(&self, view: &View, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
@@ -56,7 +60,7 @@ impl Found {
     }
 
     fn fact_key(&self, name: &str) -> String {
-        format!("{FACTS}{}/{name}", self.record.details.id)
+        fact_key(self.record.details.id, name)
     }
 }
 

@@ -13,12 +13,23 @@ use althing_protocol::{
     is_prefix,
     v1::Grant,
 };
-use althing_realm::{GrantTable, Realm, View};
+use althing_realm::{GrantTable, Realm, View, access::is_private};
 use althing_transforms::Trigger;
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
     sync::Arc,
 };
+
+/// Whether a move from `from` to `to` hides a file: `to` is private, and either `from` is not, or it has a reader that
+/// `to` lacks.
+pub(crate) fn hides(table: &GrantTable, from: &str, to: &str, now_us: u64) -> bool {
+    let loses_access = |subject: Subject<'_>| {
+        let reads = |path: &str| table.allows(subject, &need("get", path), now_us);
+        reads(from) && !reads(to)
+    };
+    is_private(table, to.as_bytes(), now_us)
+        && (!is_private(table, from.as_bytes(), now_us) || table.subjects().any(loses_access))
+}
 
 /// A snapshot of the grants and links that decide who reads files.
 pub(crate) struct Audiences {
@@ -70,9 +81,12 @@ impl Audiences {
         prefixes.filter_map(|prefix| self.by_prefix.get(prefix)).flatten()
     }
 
+    fn innermost_grant(&self, path: &str) -> Option<&[u8]> {
+        self.around(path).next().map(|grant| grant.prefix.as_slice())
+    }
+
     fn zone(&self, path: &str, rule: &Rule) -> Zone<'_> {
-        let grant = self.around(path).next().map(|grant| grant.prefix.as_slice());
-        Zone { grant, policy: rule.prefix.clone() }
+        Zone { grant: self.innermost_grant(path), policy: rule.prefix.clone() }
     }
 
     /// The innermost private folder around `path`.
@@ -82,8 +96,13 @@ impl Audiences {
         Some(&innermost.prefix)
     }
 
-    pub(super) fn is_private(&self, path: &str) -> bool {
-        self.private_folder(path).is_some()
+    /// Whether any of `transfers` [`hides`] its file.
+    pub(super) fn hides_any(&self, transfers: &[Transfer]) -> bool {
+        let mut compared = HashSet::new();
+        transfers.iter().any(|Transfer { source, to }| {
+            compared.insert([self.innermost_grant(&source.path), self.innermost_grant(to)])
+                && hides(&self.table, &source.path, to, self.now_us)
+        })
     }
 
     /// Whether an old version that is hidden from somebody at `from` is hidden at `to` as well. This compares grants

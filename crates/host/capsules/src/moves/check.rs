@@ -29,7 +29,7 @@ pub struct MoveCheck {
     pub taken: Vec<String>,
     /// Whether a folder's new path has files already.
     pub merges: bool,
-    /// Whether a file becomes private.
+    /// Whether a file becomes private, or private to fewer readers.
     pub hides: bool,
     /// Why others would see more than they do now. Absent if nobody would.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -118,10 +118,10 @@ impl Capsules {
             audiences.compare(view, &transfers, &mut survey.exposure)?;
             let check = &mut survey.check;
             check.exposure = survey.exposure.describe(&this.link_keys(view)?);
-            for Transfer { source, to } in transfers.iter() {
+            check.hides |= audiences.hides_any(&transfers);
+            for Transfer { source, .. } in transfers.iter() {
                 check.files += 1;
                 check.bytes += source.record.size();
-                check.hides |= audiences.is_private(to) && !audiences.is_private(&source.path);
             }
             this.find_taken(view, &context, &transfers, &mut survey)?;
             Ok(survey)

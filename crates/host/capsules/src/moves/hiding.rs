@@ -1,17 +1,14 @@
-//! A photo that moves into a private folder takes its companions along, in the same transaction.
+//! A photo that moves into a private folder takes its companions along, in the same transaction. If one of them
+//! would stay visible, nothing moves.
 //!
 //! A client that moves a folder file by file will ask for those companions later. Such a request succeeds if the file
 //! is where the client wants it.
 
-use super::{Route, recent::RecentDestinations};
-use crate::{
-    Capsules, Change, FilePath, Found,
-    access::{SEAL, may},
-    path,
-};
+use super::{CompanionFinder, Route, copies::may_write, hides, recent::RecentDestinations};
+use crate::{Capsules, Change, FilePath, Found, access::may, path};
 use althing_media_kinds::MediaKind;
-use althing_operations::Context;
-use althing_protocol::{Error, PublicKey, Result, limits::TXN_OPS_MAX};
+use althing_operations::{Context, text::shell_word};
+use althing_protocol::{Error, PublicKey, Result, SYS, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, access::is_private, kv};
 use futures::{FutureExt, future::BoxFuture};
 use parking_lot::Mutex;
@@ -19,50 +16,42 @@ use std::{
     collections::HashMap,
     sync::{Arc, OnceLock, Weak},
 };
-use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
+use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 
 /// The highest number that is tried for a companion whose name is taken.
 const NUMBER_MAX: usize = 100;
-
-/// Knows which files would give a hidden photo away.
-pub trait CompanionFinder: Send + Sync {
-    /// Returns the moves of the companions that the caller may read, given the move of their photo.
-    fn routes<'a>(
-        &'a self,
-        context: &'a Context,
-        photo: &'a Route,
-    ) -> BoxFuture<'a, Result<Vec<Route>>>;
-
-    /// Returns the change that lets a moved companion keep its entry's UUID.
-    fn keep_id(&self, companion: Route) -> BoxFuture<'_, Result<Change>>;
-}
 
 /// What a node keeps in memory about moves into private folders.
 #[derive(Default)]
 pub(crate) struct HidingState {
     finder: OnceLock<Weak<dyn CompanionFinder>>,
     /// A caller's parallel requests take turns, or those for a photo and for its preview would conflict.
-    turns: Mutex<HashMap<PublicKey, Arc<AsyncMutex<()>>>>,
+    turns: Mutex<HashMap<PublicKey, Arc<RwLock<()>>>>,
     /// By the companion's old path.
     taken_along: RecentDestinations,
-    /// By the source's UUID, which a multipart or rewritten copy does not share.
-    copied: RecentDestinations,
 }
 
 impl HidingState {
-    fn turn_of(&self, caller: PublicKey) -> Arc<AsyncMutex<()>> {
+    pub(super) fn finder(&self) -> Option<Arc<dyn CompanionFinder>> {
+        self.finder.get().and_then(Weak::upgrade)
+    }
+
+    fn turn_of(&self, caller: PublicKey) -> Arc<RwLock<()>> {
         let mut turns = self.turns.lock();
         turns.retain(|_, turn| Arc::strong_count(turn) > 1);
         Arc::clone(turns.entry(caller).or_default())
     }
 }
 
-/// One file's move, which may hide it. Keep this until the change is committed.
+/// One file's move or deletion, which may hide it. Keep this until the change is committed.
 pub struct FileMove {
     capsules: Arc<Capsules>,
     context: Context,
-    route: Route,
-    _turn: Option<OwnedMutexGuard<()>>,
+    /// `None` for a delete that hides no photo.
+    route: Option<Route>,
+    _turn: Option<OwnedRwLockWriteGuard<()>>,
+    /// Ordinary deletes run together, but not while a photo takes their files along.
+    _shared_turn: Option<OwnedRwLockReadGuard<()>>,
 }
 
 /// A change that also moves a photo's companions.
@@ -90,65 +79,91 @@ impl Capsules {
         let route = Route { from: path::rooted(from), to: path::rooted(to) };
         let mut turn = None;
         if self.would_hide(&route.from, &route.to)? {
-            turn = Some(self.hiding.turn_of(context.caller.key).lock_owned().await);
+            turn = Some(self.hiding.turn_of(context.caller.key).write_owned().await);
         }
         let context = Context { read: Freshness::Local, ..context.clone() };
-        Ok(FileMove { capsules: Arc::clone(self), context, route, _turn: turn })
+        Ok(FileMove {
+            capsules: Arc::clone(self),
+            context,
+            route: Some(route),
+            _turn: turn,
+            _shared_turn: None,
+        })
     }
 
-    /// Remembers a copy for [`Self::move_ended_by_delete`].
-    pub fn note_private_copy(&self, context: &Context, source: &Found, to: &str) -> Result<()> {
-        if self.would_hide(&source.path, to)? {
-            self.hiding.copied.insert(context, &source.record.details.id.to_string(), to);
-        }
-        Ok(())
-    }
-
-    /// Returns the move that deleting `path` completes, if the caller has a private copy of the file. This is for
-    /// protocols that have no move. Reads the local state, so call it after [`Self::remove`].
+    /// Begins the deletion of `path`, which completes a move if the caller has a private copy of the file. Returns
+    /// `None` if nothing is private. Reads the local state, so call it after [`Self::remove`].
     pub async fn move_ended_by_delete(
         self: &Arc<Self>,
         context: &Context,
         path: &str,
     ) -> Result<Option<FileMove>> {
-        if !self.has_reservations()? {
+        if !self.has_private_folders()? {
             return Ok(None);
         }
-        let context = &Context { read: Freshness::Local, ..context.clone() };
-        let Some(file) = self.records.fetch(context.read, path).await? else { return Ok(None) };
-        let id = file.record.details.id;
-        let mut copies = Vec::new();
-        copies.extend(self.hiding.copied.get(context, &id.to_string()));
-        if MediaKind::of_name(path).is_some() {
-            copies.extend(self.paths_of(context, id).await?);
+        if MediaKind::of_name(path).is_some()
+            && let Some(copy) = self.private_copy(context, path).boxed().await?
+        {
+            return self.begin_move(context, path, &copy).await.map(Some);
         }
-        for copy in copies {
-            if self.would_hide(path, &copy)?
-                && may(context, "put", &copy)
-                && self.records.fetch(context.read, &copy).await?.is_some()
-            {
-                return self.begin_move(context, path, &copy).await.map(Some);
+        let turn = self.hiding.turn_of(context.caller.key).read_owned().await;
+        Ok(Some(FileMove {
+            capsules: Arc::clone(self),
+            context: context.clone(),
+            route: None,
+            _turn: None,
+            _shared_turn: Some(turn),
+        }))
+    }
+
+    pub(crate) fn has_private_folders(&self) -> Result<bool> {
+        let (grants, now_us) = self.realm.grants()?;
+        Ok(grants
+            .exclusive_grants(now_us)
+            .any(|it| it.is_for(SYS, "get") || it.is_for(SYS, "list")))
+    }
+
+    pub(super) fn would_hide(&self, from: &str, to: &str) -> Result<bool> {
+        let (grants, now_us) = self.realm.grants()?;
+        Ok(hides(&grants, from, to, now_us))
+    }
+
+    /// Whether the file at `path` would give away a photo that is hidden at `to`. A file in somebody else's private
+    /// folder is theirs, and the caller must not learn of it.
+    fn gives_away(&self, context: &Context, path: &str, to: &str) -> Result<bool> {
+        let (grants, now_us) = self.realm.grants()?;
+        let is_closed = is_private(&grants, path.as_bytes(), now_us) && !may(context, "get", path);
+        Ok(!is_closed && hides(&grants, path, to, now_us))
+    }
+
+    /// Refuses to hide a photo, or a folder of photos, while previews that cannot follow may show it.
+    pub(super) async fn check_preview_caches(
+        self: &Arc<Self>,
+        context: &Context,
+        Route { from, to }: &Route,
+    ) -> Result<()> {
+        let Some(finder) = self.hiding.finder() else { return Ok(()) };
+        for cache in finder.preview_caches(from) {
+            if !self.gives_away(context, &cache, to)? {
+                continue;
+            }
+            let files = self.paths_starting_with(context, &cache).await?;
+            if files.iter().any(|path| MediaKind::of_name(path).is_some()) {
+                return Err(Error::conflict(format!(
+                    "{from} was not hidden, because the previews in {cache} may show it to others; first move \
+                     them to a private folder: althing file mv {} FOLDER/",
+                    shell_word(cache.trim_end_matches('/'))
+                )));
             }
         }
-        Ok(None)
-    }
-
-    fn has_reservations(&self) -> Result<bool> {
-        let (grants, now_us) = self.realm.grants()?;
-        Ok(grants.exclusive_grants(now_us).next().is_some())
-    }
-
-    fn would_hide(&self, from: &str, to: &str) -> Result<bool> {
-        let (grants, now_us) = self.realm.grants()?;
-        Ok(is_private(&grants, to.as_bytes(), now_us)
-            && !is_private(&grants, from.as_bytes(), now_us))
+        Ok(())
     }
 }
 
 impl FileMove {
     /// If the file has already made this move along with its photo, returns its revision at the new path.
     pub async fn done_at(&self) -> Result<Option<u64>> {
-        let Route { from, to } = &self.route;
+        let Some(Route { from, to }) = &self.route else { return Ok(None) };
         if self.capsules.hiding.taken_along.get(&self.context, from).as_ref() != Some(to) {
             return Ok(None);
         }
@@ -162,18 +177,22 @@ impl FileMove {
     /// Adds the moves of the file's companions to `change`, if the file becomes private.
     ///
     /// # Errors
-    /// If the private folder's policy rejects a companion, or they do not fit into one transaction.
+    /// If a companion cannot follow, or it is unknown whether a file is one.
     pub fn with_companions(&self, change: Change) -> BoxFuture<'_, Result<Accompanied>> {
         // Boxed, to keep this rare path out of the future of every move and delete.
         self.add_companions(change).boxed()
     }
 
     async fn add_companions(&self, change: Change) -> Result<Accompanied> {
-        let Self { capsules, context, route: photo, .. } = self;
+        let Self { capsules, context, route, .. } = self;
         let mut all = Accompanied { change, companions: Vec::new() };
-        let finder = capsules.hiding.finder.get().and_then(Weak::upgrade);
-        let hides = capsules.would_hide(&photo.from, &photo.to)?;
-        let Some(finder) = finder.filter(|_| hides) else { return Ok(all) };
+        let (Some(photo), Some(finder)) = (route, capsules.hiding.finder()) else { return Ok(all) };
+        if MediaKind::of_name(&photo.from).is_none()
+            || !capsules.would_hide(&photo.from, &photo.to)?
+        {
+            return Ok(all);
+        }
+        capsules.check_preview_caches(context, photo).await?;
         let refuse = |error: Error| {
             error.at(format!(
                 "file {} was not hidden, because a file that belongs to it cannot follow",
@@ -181,13 +200,11 @@ impl FileMove {
             ))
         };
         for Route { from, to } in finder.routes(context, photo).await? {
-            let to = capsules.resolve(context, &to).await?;
-            if !capsules.would_hide(&from, &to)?
-                || !self.may("delete", &from)
-                || !self.may("put", &to)
-            {
+            if !capsules.gives_away(context, &from, &photo.to)? {
                 continue;
             }
+            let to = capsules.resolve(context, &to).await?;
+            self.check_can_follow(&from, &to).map_err(refuse)?;
             let Some(file) = capsules.records.fetch(context.read, &from).await? else { continue };
             let moved =
                 self.move_companion(&*finder, &file, &to, &all.change).await.map_err(refuse)?;
@@ -202,8 +219,24 @@ impl FileMove {
         Ok(all)
     }
 
-    fn may(&self, method: &str, path: &str) -> bool {
-        may(&self.context, method, path) || may(&self.context, SEAL, path)
+    fn check_can_follow(&self, from: &str, to: &str) -> Result<()> {
+        let Self { capsules, context, .. } = self;
+        if !may(context, "get", from) {
+            return Err(Error::denied(
+                "you may not read it; ask somebody who may to hide the photo",
+            ));
+        }
+        if !capsules.would_hide(from, to)? {
+            return Err(Error::conflict(format!(
+                "others would still see it at {to}; choose a folder that is private as a whole"
+            )));
+        }
+        if !may_write(context, "delete", from) || !may_write(context, "put", to) {
+            return Err(Error::denied(format!(
+                "you may not move {from} to {to}; ask an owner for a grant, or to destroy that file"
+            )));
+        }
+        Ok(())
     }
 
     /// Never replaces a file: if another one is at `wanted`, the companion gets a numbered name.

@@ -5,22 +5,29 @@
 //!   audience   compares the readers of two paths
 //!   check      predicts what a move would replace and expose
 //!   step       moves the files that fit into one transaction
-//!   hiding     takes a photo's companions along into a private folder
+//!   hiding     takes a photo's companions along into a private folder, or refuses to hide it
+//!   finder     asks the media feature for those companions
+//!   copies     recognises a move by copy and delete
+//!   late       refuses companions that arrive after their photo was hidden
 //! ```
 //!
-//! A move stores no state and changes no stored grant. Each file is at either its old or its new path, and each step
+//! A move stores no progress and changes no stored grant. Each file is at either its old or its new path, and each step
 //! checks its files again, so an interrupted move exposes nothing, and repeating it finishes it.
 
 mod audience;
 mod check;
+pub(crate) mod copies;
+mod finder;
 mod hiding;
+pub(crate) mod late;
 mod recent;
 mod route;
 mod step;
 
-pub(crate) use audience::Audiences;
+pub(crate) use audience::{Audiences, hides};
 pub use check::MoveCheck;
+pub use finder::CompanionFinder;
 pub(crate) use hiding::HidingState;
-pub use hiding::{Accompanied, CompanionFinder, FileMove};
+pub use hiding::{Accompanied, FileMove};
 pub use route::Route;
 pub use step::{MoveFailure, MoveInput, MoveStep};

@@ -6,12 +6,14 @@ use super::{
     route::{Page, Transfer},
 };
 use crate::{Capsules, Change, Concluded};
+use althing_media_kinds::MediaKind;
 use althing_operations::{Context, text::shell_word};
 use althing_protocol::{
     Error, Kind, Result,
     limits::{ENVELOPE_BYTES_MAX, TXN_OPS_MAX},
 };
 use althing_realm::Freshness;
+use futures::FutureExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -115,6 +117,10 @@ impl Capsules {
         let transfers = Arc::<[Transfer]>::from(transfers);
         let survey = self.survey(context, Arc::clone(&transfers), Survey::default()).await?;
         input.check_consent(&route, &survey)?;
+        let has_photos = transfers.iter().any(|it| MediaKind::of_name(&it.source.path).is_some());
+        if route.is_folder() && survey.check.hides && has_photos {
+            self.check_preview_caches(context, &route).boxed().await?;
+        }
         self.transfer(context, input, &route, &transfers, single.as_ref(), along).await
     }
 

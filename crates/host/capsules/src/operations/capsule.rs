@@ -293,8 +293,12 @@ async fn remove(
     context: Context,
     input: RemoveInput,
 ) -> Result<Concluded> {
-    let change = capsules.remove(&context, &input.path).await?;
-    let change = change.expect(&rooted(&input.path), input.if_revision);
+    let path = rooted(&input.path);
+    let mut change = capsules.remove(&context, &path).await?.expect(&path, input.if_revision);
+    let moving = capsules.move_ended_by_delete(&context, &path).await?;
+    if let Some(file) = &moving {
+        change = file.with_companions(change).await?.change;
+    }
     capsules.conclude(&context, change, input.sign).await
 }
 

@@ -4,10 +4,10 @@
 //! each of them must record where the file went.
 
 use super::{Fate, Position, Trash, file_of, record};
-use crate::{Change, keys::Keys, maintenance::Place, record::Record};
+use crate::{Change, keys::Keys, maintenance::Place, record::Record, saves::SAVE_US_MAX};
 use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, View, access::is_private, blocking_with};
-use std::{cmp::Reverse, collections::HashSet, sync::Arc};
+use std::{cmp::Reverse, collections::HashSet, iter, sync::Arc};
 use uuid::Uuid;
 
 /// A file that has reached a private path.
@@ -97,26 +97,36 @@ impl Trash {
     /// Records the private path in the file's versions. If `change` comes back full, some may remain. Blocks.
     pub(super) fn hide_earlier(
         &self,
-        mut change: Change,
+        change: Change,
         view: &View,
         keys: &Keys,
         hiding: &Hiding,
     ) -> Result<Change> {
-        for position in self.unhidden(&hiding.ids)?.into_iter().filter(|it| *it < hiding.until) {
-            if change.is_full() {
-                break;
+        let mut positions = self.unhidden(&hiding.ids)?;
+        positions.retain(|position| *position < hiding.until);
+        hide_versions(change, view, keys, positions, &hiding.path)
+    }
+
+    /// The still visible versions that led up to `file`, which left `path` at `position`. They end at a deletion,
+    /// because what came before was another file. Editors also save by deleting, which the times give away.
+    pub(super) fn drafts(&self, file: &Record, path: &str, position: Position) -> Vec<Position> {
+        let older = |position| self.records.index().trash.after(path.into(), position);
+        let versions = iter::successors(older(position), |last| older(last.position));
+        let mut drafts = Vec::new();
+        let mut next_id = file.details.id;
+        let mut next_written_us = file.details.modified_us;
+        for version in versions.take_while(|it| *it.path == *path).filter(|it| !it.is_marker) {
+            let goes_on =
+                version.id == next_id || version.dropped_us.abs_diff(next_written_us) < SAVE_US_MAX;
+            match version.fate {
+                None if !goes_on => break,
+                None | Some(Fate::Overwritten) => drafts.push(version.position),
+                Some(Fate::MovedTo(_)) => {}
             }
-            let Some(mut record) = record(view, keys, position)? else { continue };
-            let Some(origin) = &mut record.details.origin else { continue };
-            let fate = Some(Fate::MovedTo(hiding.path.clone()));
-            // The catalog may be behind, and the same writes would then fill every batch.
-            if origin.fate == fate {
-                continue;
-            }
-            origin.fate = fate;
-            change = change.and(position.rewrite(view, keys, &record)?);
+            next_id = version.id;
+            next_written_us = version.modified_us;
         }
-        Ok(change)
+        drafts
     }
 
     /// The deleted versions of these capsules that name no private path yet.
@@ -135,4 +145,29 @@ impl Trash {
         });
         Ok(unhidden.map(|version| version.position).collect())
     }
+}
+
+/// Records in the versions at `positions` that their file went to `path`, until `change` is full. Blocks.
+pub(super) fn hide_versions(
+    mut change: Change,
+    view: &View,
+    keys: &Keys,
+    positions: Vec<Position>,
+    path: &str,
+) -> Result<Change> {
+    for position in positions {
+        if change.is_full() {
+            break;
+        }
+        let Some(mut record) = record(view, keys, position)? else { continue };
+        let Some(origin) = &mut record.details.origin else { continue };
+        let fate = Some(Fate::MovedTo(path.to_owned()));
+        // The catalog may be behind, and the same writes would then fill every batch.
+        if origin.fate == fate || change.txn.writes.contains_key(&position.key()) {
+            continue;
+        }
+        origin.fate = fate;
+        change = change.and(position.rewrite(view, keys, &record)?);
+    }
+    Ok(change)
 }

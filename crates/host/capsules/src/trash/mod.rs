@@ -18,6 +18,7 @@ mod destroy;
 mod detour;
 mod displaced;
 mod disposable;
+mod entry;
 mod expire;
 mod fill;
 mod hidden;

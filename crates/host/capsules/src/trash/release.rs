@@ -1,7 +1,8 @@
 //! Deletion in versioned folders. A version removed from a path's history starts its normal trash retention.
 
 use super::{
-    Origin, Position, Trash, Version, VersionId, Versioning,
+    Fate, Origin, Position, Trash, Version, VersionId, Versioning,
+    detour::hide_versions,
     fill::trash_time_us,
     record,
     undelete::{LeftoverKeys, gone},
@@ -158,14 +159,31 @@ impl Capsules {
         }
 
         let effect = self.trash.effect_of_removing(path, present.as_ref(), id);
+        let is_present = version.position == Position::LAST;
+        let mut moving = None;
         let change = match &effect {
-            PathEffect::Unchanged => None,
+            PathEffect::Unchanged => {
+                self.hide_if_moved(context, &version).await?;
+                None
+            }
             PathEffect::Promote(previous) => {
+                if is_present && self.private_copy(context, path).await?.is_some() {
+                    return Err(Error::conflict(format!(
+                        "file {path}: you have a private copy, but deleting this version would show others the \
+                         previous one; delete the file without a version id first"
+                    )));
+                }
                 Some(self.trash.promotion(context, previous.clone()).await?)
             }
-            PathEffect::Delete => Some(self.remove(context, path).await?),
+            PathEffect::Delete => {
+                moving = self.move_ended_by_delete(context, path).await?;
+                Some(self.remove(context, path).await?)
+            }
         };
-        if let Some(change) = change {
+        if let Some(mut change) = change {
+            if let Some(file) = &moving {
+                change = file.with_companions(change).await?.change;
+            }
             let revision = present.as_ref().map_or(0, |found| found.revision);
             let index = self.commit(context, change.expect(path, Some(revision))).await?;
             self.trash.catch_up(Freshness::Linearizable).await?;
@@ -180,6 +198,23 @@ impl Capsules {
         }
         self.release_version(context, path, id).await?;
         Ok(version.is_marker)
+    }
+
+    /// An overwritten version is moved, too, by a private copy and its removal.
+    async fn hide_if_moved(self: &Arc<Self>, context: &Context, version: &Version) -> Result<()> {
+        if version.fate != Some(Fate::Overwritten) || !self.has_private_folders()? {
+            return Ok(());
+        }
+        let Some(copy) = self.private_copy_of(context, &version.path, version.id).await? else {
+            return Ok(());
+        };
+        let position = version.position;
+        let change = self.inspect(Freshness::Local, move |this, view| {
+            let Some(keys) = this.keyring.get(view)? else { return Ok(Change::default()) };
+            hide_versions(Change::default(), view, &keys, vec![position], &copy)
+        });
+        self.records.commit(change.await?).await?;
+        self.trash.catch_up(Freshness::Linearizable).await
     }
 }
 

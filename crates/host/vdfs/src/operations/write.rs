@@ -205,11 +205,16 @@ async fn rename(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<C
 
 async fn delete(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Changed> {
     let place = tree.place(&context, &input.entry, &["delete"]).await?;
-    let prepare = || {
-        tree.inspect(&place, Linearizable, |_, view, entry| {
-            let change = entry.guard().and(attached::removal(view, &entry.path)?);
-            Ok((change.delete(&entry.path), (entry.head.id, entry.path)))
-        })
+    let prepare = || async {
+        let found = tree.inspect(&place, Linearizable, |_, view, entry| {
+            Ok((attached::removal(view, &entry.path)?, entry))
+        });
+        let (attached, entry) = found.await?;
+        let mut change = entry.guard().and(attached).delete(&entry.path);
+        if let Some(file) = tree.capsules.move_ended_by_delete(&context, &entry.path).await? {
+            change = file.with_companions(change).await?.change;
+        }
+        Ok((change, (entry.head.id, entry.path)))
     };
     tree.change(&context, prepare).await.map(Changed::from)
 }

@@ -1,41 +1,31 @@
 //! The files that a camera, a NAS, an export or an editor puts next to a photo. They show it, or reveal its name, time
 //! and often its position, so they must be hidden along with it.
 
-use crate::{Media, MediaKind, dates::xmp_paths, media_file::MediaFile, pair, takeout};
+mod names;
+
+pub(crate) use names::preview_folder;
+
+use crate::{Media, MediaKind, dates, media_file::MediaFile, pair};
 use althing_capsules::{
-    Change, FilePath, Found, Selection,
+    Change, FilePath,
     limits::PAGE_ITEMS_MAX,
     moves::{CompanionFinder, Route},
     need,
 };
 use althing_operations::Context;
-use althing_protocol::{Kind, Result, limits::within};
+use althing_protocol::{Result, limits::within};
 use althing_realm::{
     Freshness,
     access::{ReadCheck, Visible},
 };
 use futures::{FutureExt, future::BoxFuture};
+use names::{beside, describing_paths, processed_path, system_paths};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
-
-/// Maximum number of namesakes, and of previews, that are examined for one photo.
-const LISTED_MAX: usize = 64;
-/// What QNAP's previews and macOS's attribute files have before the photo's name.
-const NAME_PREFIXES: [&str; 7] = [
-    ".@__thumb/",
-    ".@__thumb/default",
-    ".@__thumb/s100",
-    ".@__thumb/s800",
-    ".@__thumb/s2000",
-    ".AppleDouble/",
-    "._",
-];
-/// What Synology's attribute files in `@eaDir` have after the photo's name.
-const SYNOLOGY_SUFFIXES: [&str; 2] = ["@SynoEAStream", "@SynoResource"];
 
 /// The pictures and videos to find companion files for.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -67,7 +57,8 @@ pub(crate) async fn find(
         context.allow(&need("get", &path)).await?;
         if MediaKind::of_name(&path).is_some() {
             candidates.extend(describing_paths(&path));
-            let namesakes = namesakes(&media, &context, &path).await?;
+            let paths = namesakes(&media, &context, &path).await?;
+            let namesakes = describe(&media, &context, paths).await?;
             if let Some(video) = pair::videos_by_picture(&namesakes).get(&*path) {
                 candidates.extend(describing_paths(&video.path));
                 candidates.insert(video.path.to_string());
@@ -86,17 +77,24 @@ impl CompanionFinder for Media {
         routes(self, context, photo).boxed()
     }
 
+    fn preview_caches(&self, path: &str) -> Vec<String> {
+        names::preview_caches(path)
+    }
+
+    fn photo_of(&self, path: &str) -> Option<String> {
+        names::photo_of(path)
+    }
+
     fn keep_id(&self, companion: Route) -> BoxFuture<'_, Result<Change>> {
         self.tree.keep_id(companion).boxed()
     }
 }
 
 async fn routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<Route>> {
-    if MediaKind::of_name(&photo.from).is_none() {
-        return Ok(Vec::new());
-    }
+    let paths = namesakes(media, context, &photo.from).await?;
+    read_evidence(media, context, &photo.from, &paths).await?;
     let mut parts = vec![photo.clone()];
-    for from in other_parts(&photo.from, &namesakes(media, context, &photo.from).await?) {
+    for from in other_parts(&photo.from, &describe(media, context, paths).await?) {
         parts.push(Route { to: beside(photo, &from), from });
     }
     let mut destinations = BTreeMap::new();
@@ -107,17 +105,51 @@ async fn routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<R
         }
         destinations.extend(system_paths(&part.from).into_iter().zip(system_paths(&part.to)));
         let previews = preview_folder(&part.from);
-        for found in files_starting_with(media, context, previews.clone()).await? {
-            let to = found.path().replacen(&previews, &preview_folder(&part.to), 1);
-            destinations.insert(found.path().to_owned(), to);
+        for path in media.capsules.paths_starting_with(context, &previews).await? {
+            let to = path.replacen(&previews, &preview_folder(&part.to), 1);
+            destinations.insert(path, to);
+        }
+        if let Some(path) = processed_path(&part.from) {
+            // Among the previews, it stays out of the timeline.
+            destinations.insert(path, format!("{}processed.jpg", preview_folder(&part.to)));
         }
         destinations.insert(part.from, part.to);
     }
     destinations.remove(&photo.from);
-    let candidates: BTreeSet<String> = destinations.keys().cloned().collect();
-    let present = readable(media, context.clone(), candidates).await?;
-    destinations.retain(|from, _| present.contains(from));
-    Ok(destinations.into_iter().map(|(from, to)| Route { from, to }).collect())
+    let present = media.capsules.inspect(Freshness::Local, move |capsules, view| {
+        let mut routes = Vec::new();
+        for (from, to) in destinations {
+            if capsules.find(view, &from)?.is_some() {
+                routes.push(Route { from, to });
+            }
+        }
+        Ok(routes)
+    });
+    present.await
+}
+
+/// Reads what the camera wrote into `photo` and its `namesakes`, if one of them could be a part of the same shot.
+async fn read_evidence(
+    media: &Media,
+    context: &Context,
+    photo: &str,
+    namesakes: &[String],
+) -> Result<()> {
+    let candidates = Vec::from_iter(namesakes.iter().filter(|it| pair::may_follow(photo, it)));
+    if candidates.is_empty() {
+        return Ok(());
+    }
+    let Err(error) = dates::read_now(media, namesakes).await else { return Ok(()) };
+    for path in candidates {
+        // A client that has copied both files is moving them one by one.
+        if media.capsules.private_copy(context, path).await?.is_none() {
+            return Err(error.at(format!(
+                "file {photo} was not hidden, because a file of the same name may be part of the same shot. Put \
+                 what belongs together into a folder and move that, or try again once their dates can be read"
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the raw twins and Live Photo videos of the shot at `path`.
@@ -131,31 +163,6 @@ fn other_parts(path: &str, namesakes: &[Arc<MediaFile>]) -> Vec<String> {
         parts.extend(videos.get(&*twin.path).copied());
     }
     parts.iter().map(|file| file.path.to_string()).collect()
-}
-
-/// Returns the new path for a file in the photo's folder. If it is named after the photo, it is renamed with it.
-fn beside(photo: &Route, path: &str) -> String {
-    if let Some(rest) = path.strip_prefix(&photo.from) {
-        return format!("{}{rest}", photo.to);
-    }
-    if let Some(rest) = pair::stem(&photo.from).and_then(|stem| path.strip_prefix(stem)) {
-        return format!("{}{rest}", pair::stem(&photo.to).unwrap_or(&photo.to));
-    }
-    let (folder, _) = split_name(&photo.to);
-    let (_, name) = split_name(path);
-    format!("{folder}/{name}")
-}
-
-fn split_name(path: &str) -> (&str, &str) {
-    path.rsplit_once('/').unwrap_or(("", path))
-}
-
-/// Returns the paths at which a NAS or a Mac may keep something for `file`, in a fixed order.
-fn system_paths(file: &str) -> Vec<String> {
-    let (folder, name) = split_name(file);
-    let mut paths = Vec::from(NAME_PREFIXES.map(|prefix| format!("{folder}/{prefix}{name}")));
-    paths.extend(SYNOLOGY_SUFFIXES.map(|suffix| format!("{folder}/@eaDir/{name}{suffix}")));
-    paths
 }
 
 /// Returns those of the `candidates` that exist and that the caller may read.
@@ -179,44 +186,25 @@ async fn readable(
     found.await
 }
 
-/// `a.xmp` may describe `a.jpg` or `a.mov`. It is hidden with either, because it may have that file's position.
-fn describing_paths(file: &str) -> Vec<String> {
-    [xmp_paths(file), takeout::json_paths(file)].concat()
+/// Returns the pictures and videos that are named like `photo`, including itself, sorted by path.
+async fn namesakes(media: &Media, context: &Context, photo: &str) -> Result<Vec<String>> {
+    let Some(stem) = pair::stem(photo) else { return Ok(Vec::new()) };
+    let mut paths = media.capsules.paths_starting_with(context, &format!("{stem}.")).await?;
+    paths.retain(|path| pair::stem(path) == Some(stem));
+    Ok(paths)
 }
 
-/// Returns the folder in which a Synology NAS keeps the previews of `file`.
-pub(crate) fn preview_folder(file: &str) -> String {
-    let (folder, name) = split_name(file);
-    format!("{folder}/@eaDir/{name}/")
-}
-
-/// The result is empty if the caller may not list there.
-async fn files_starting_with(
+async fn describe(
     media: &Media,
     context: &Context,
-    prefix: String,
-) -> Result<Visible<Found>> {
-    let selection = Selection {
-        prefix,
-        delimiter: Some("/".into()),
-        limit: LISTED_MAX,
-        ..Selection::default()
-    };
-    match media.capsules.list(context, selection).await {
-        Err(error) if error.kind == Kind::Denied => Ok(Visible::default()),
-        listing => Ok(listing?.capsules),
-    }
-}
-
-/// Returns the pictures and videos that are named like `photo`, including itself, sorted by path.
-async fn namesakes(media: &Media, context: &Context, photo: &str) -> Result<Vec<Arc<MediaFile>>> {
-    let Some(stem) = pair::stem(photo) else { return Ok(Vec::new()) };
-    let namesakes = files_starting_with(media, context, format!("{stem}.")).await?;
+    paths: Vec<String>,
+) -> Result<Vec<Arc<MediaFile>>> {
     let context = context.clone();
-    let files = media.capsules.inspect(Freshness::Local, move |_, view| {
+    let files = media.capsules.inspect(Freshness::Local, move |capsules, view| {
         let mut files = Vec::new();
-        for found in &namesakes {
-            files.extend(MediaFile::of(view, &context, found)?.map(Arc::new));
+        for path in &paths {
+            let Some(found) = capsules.find(view, path)? else { continue };
+            files.extend(MediaFile::of(view, &context, &found)?.map(Arc::new));
         }
         Ok(files)
     });

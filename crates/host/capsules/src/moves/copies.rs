@@ -1,0 +1,147 @@
+//! Finds the private copies of a file, since deleting it then completes a move.
+//!
+//! Most copies share the UUID of their source. The others are noted among its facts, where every member sees them.
+
+use crate::{
+    Capsules, Found,
+    access::{SEAL, may},
+    derive::fact_key,
+    json,
+    keys::Keys,
+    path,
+    records::Records,
+};
+use althing_operations::Context;
+use althing_protocol::Result;
+use althing_realm::{Freshness, View, kv};
+use serde::{Deserialize, Serialize};
+use std::{ops::ControlFlow, sync::Arc};
+use uuid::Uuid;
+
+/// Followed by a tag for the caller, so that each has one note per file.
+const FACT: &str = "private-copies/";
+
+/// A private copy that its maker cannot find by the source's UUID.
+#[derive(Serialize, Deserialize)]
+struct Note {
+    path: String,
+    /// Absent if the copy had yet to be stored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    id: Option<Uuid>,
+}
+
+/// Returns the present paths of the noted copies of capsule `source`. Blocks.
+pub(crate) fn noted(
+    records: &Records,
+    view: &View,
+    keys: &Keys,
+    source: Uuid,
+) -> Result<Vec<String>> {
+    noted_under(records, view, keys, &fact_key(source, FACT))
+}
+
+fn fact_of(context: &Context, keys: &Keys) -> String {
+    format!("{FACT}{}", keys.hash("maker of a copy", context.caller.key.to_string().as_bytes()))
+}
+
+fn noted_under(records: &Records, view: &View, keys: &Keys, prefix: &str) -> Result<Vec<String>> {
+    let mut notes = Vec::new();
+    kv::each(view, prefix, None, |key, stored| {
+        // An unreadable note must not stop the trash.
+        if let Ok(Some(plain)) = keys.unseal(&key, &stored.value) {
+            notes.extend(json::decode::<Note>(FACT, &plain).ok());
+        }
+        Ok(ControlFlow::Continue(()))
+    })?;
+    let mut paths = Vec::new();
+    for Note { path, id } in notes {
+        if let Some(id) = id {
+            paths.extend(records.index().paths_of(id).iter().map(|path| path.to_string()));
+        }
+        if let Ok(Some(file)) = records.find(view, &path)
+            && id.is_none_or(|id| id == file.record.details.id)
+        {
+            paths.push(path);
+        }
+    }
+    Ok(paths)
+}
+
+impl Capsules {
+    /// Call this before copying the bytes of `source` to `to`. A copy that links the original needs no note.
+    pub async fn note_private_copy(
+        self: &Arc<Self>,
+        context: &Context,
+        source: &Found,
+        to: &str,
+    ) -> Result<()> {
+        self.note_copy_as(context, source, to, None).await
+    }
+
+    /// Like [`Self::note_private_copy`]. With its `id`, the copy is found even after a rename.
+    pub(crate) async fn note_copy_as(
+        self: &Arc<Self>,
+        context: &Context,
+        source: &Found,
+        to: &str,
+        id: Option<Uuid>,
+    ) -> Result<()> {
+        if !self.would_hide(&source.path, to)? || !may_write(context, "put", to) {
+            return Ok(());
+        }
+        let name = fact_of(context, &source.keys);
+        let note = json::encode(&Note { path: to.into(), id });
+        let source = source.clone();
+        let change = self.inspect(Freshness::Local, move |_, view| {
+            // Each part of a multipart copy comes here.
+            let is_new = source.fact(view, &name)?.is_none_or(|known| *known != note);
+            is_new.then(|| source.note_fact(&name, &note)).transpose()
+        });
+        self.commit_as_node(change.await?.unwrap_or_default()).await
+    }
+
+    /// Returns the caller's copy of the file at `path`, if deleting the file would leave it hidden there.
+    pub async fn private_copy(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+    ) -> Result<Option<String>> {
+        match self.records.fetch(Freshness::Local, path).await? {
+            Some(file) => self.private_copy_of(context, path, file.record.details.id).await,
+            None => Ok(None),
+        }
+    }
+
+    /// Like [`Self::private_copy`], for the version of `from` that has the UUID `id`.
+    pub(crate) async fn private_copy_of(
+        self: &Arc<Self>,
+        context: &Context,
+        from: &str,
+        id: Uuid,
+    ) -> Result<Option<String>> {
+        self.records.catch_up(Freshness::Local).await?;
+        let context = context.clone();
+        let from = from.to_owned();
+        let found = self.inspect(Freshness::Local, move |this, view| {
+            let Some(keys) = this.keyring.get(view)? else { return Ok(None) };
+            let linked = this.records.index().paths_of(id);
+            let readable = linked.iter().filter(|path| may(&context, "get", path));
+            let mut copies = Vec::from_iter(readable.map(|path| path.to_string()));
+            let own_note = fact_key(id, &fact_of(&context, &keys));
+            copies.extend(noted_under(&this.records, view, &keys, &own_note)?);
+            for copy in copies {
+                let is_own = !path::is_reserved(&copy) && may_write(&context, "put", &copy);
+                if is_own && this.would_hide(&from, &copy)? {
+                    return Ok(Some(copy));
+                }
+            }
+            Ok(None)
+        });
+        found.await
+    }
+}
+
+/// Whether the caller may make the write, or prepare it for another key to sign.
+pub(super) fn may_write(context: &Context, method: &str, path: &str) -> bool {
+    may(context, method, path) || may(context, SEAL, path)
+}

@@ -9,8 +9,6 @@ use althing_webdav::api::{
 
 const ONLY_HERE: &str =
     "this address works only on the node's machine; `althing address` says how to let others in";
-const UPLOAD_ONLY: &str = "set the app to upload only: this password sees only the photos sent with it. To restore \
-    photos, use a computer's password";
 
 /// Give a desktop or a phone its own WebDAV password
 #[derive(Debug, clap::Subcommand)]
@@ -34,6 +32,9 @@ pub(crate) enum Command {
         /// Do not make the folder private; its default is then /photos/PERSON-DEVICE
         #[arg(long, requires = "camera")]
         shared: bool,
+        /// Confirm that this is the phone that had the name before; it keeps its folder
+        #[arg(long)]
+        same_phone: bool,
     },
     /// List your devices, or everybody's if you are an owner
     #[command(visible_alias = "ls")]
@@ -50,12 +51,13 @@ pub(crate) enum Command {
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
-        Command::New { device, camera, shared } => {
+        Command::New { device, camera, shared, same_phone } => {
             let input = PasswordCreateInput {
                 device,
                 camera: camera.is_some(),
                 folder: camera.flatten(),
                 shared,
+                same_phone,
             };
             create(context, &input).await
         }
@@ -75,15 +77,6 @@ async fn create(context: &Context, input: &PasswordCreateInput) -> Outcome {
     context.out.show(&created, || in_words(&created, address.as_ref()))?;
     if created.is_replacement {
         context.out.note(&format!("the earlier password of {} no longer works", input.device));
-    }
-    if let Some(folder) = &created.folder {
-        if created.is_replacement && input.folder.is_none() {
-            context.out.note(&format!(
-                "a known phone keeps its folder, here {}; to change it, name another with --camera FOLDER",
-                printable(folder)
-            ));
-        }
-        context.out.note(UPLOAD_ONLY);
     }
     if created.url.starts_with("http://") {
         context.out.note(ONLY_HERE);

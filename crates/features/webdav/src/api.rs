@@ -18,7 +18,7 @@ pub const PASSWORD_REVOKE: Op<PasswordRevokeInput, PasswordRevoked> =
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PasswordCreateInput {
-    /// 1 to 64 of a-z 0-9 - _. A known device gets a new password, and keeps its camera folder.
+    /// 1 to 64 of a-z 0-9 - _. A known device gets a new password.
     pub device: String,
     /// Sets up a phone, whose password reaches only its camera folder.
     #[serde(default, skip_serializing_if = "Not::not")]
@@ -29,6 +29,9 @@ pub struct PasswordCreateInput {
     /// Does not make the camera folder private.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub shared: bool,
+    /// Confirms that this is the phone that had the name before. It keeps its camera folder and its listing.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub same_phone: bool,
 }
 
 /// What to enter on the device.
@@ -54,6 +57,9 @@ pub struct PasswordCreated {
 pub struct PasswordList {
     /// Sorted by person and device.
     pub passwords: Vec<PasswordListed>,
+    /// The names of the caller's phones, also revoked ones. A new password for one of them needs `same_phone`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub known_phones: Vec<String>,
 }
 
 /// A password, without its secret.

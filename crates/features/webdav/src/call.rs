@@ -80,9 +80,7 @@ impl Call {
 
     /// The request's path, as the lock system takes it.
     pub(crate) fn dav_path(&self) -> Result<DavPath> {
-        let mut path = DavPath::new(&self.head.path.href()).map_err(internal)?;
-        path.set_prefix(ROOT).map_err(internal)?;
-        Ok(path)
+        dav_path(&self.head.path.href())
     }
 
     /// Tidies up after the file or folder at the request's URL has gone. A failure here does not undo that.
@@ -92,6 +90,12 @@ impl Call {
         }
         _ = self.files.keep_parent(&self.place.path).await;
     }
+}
+
+pub(crate) fn dav_path(href: &str) -> Result<DavPath> {
+    let mut path = DavPath::new(href).map_err(internal)?;
+    path.set_prefix(ROOT).map_err(internal)?;
+    Ok(path)
 }
 
 pub(crate) fn internal(error: impl std::fmt::Display) -> Error {

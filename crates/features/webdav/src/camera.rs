@@ -7,6 +7,7 @@ use althing_capsules::{
     Attributes, FolderPath, Found, Received, Selection,
     camera::{Delivery, Listed, Seen, Sender, SyncClient, is_transient},
     limits::PAGE_ITEMS_MAX,
+    need,
 };
 use althing_protocol::Result;
 use std::collections::BTreeMap;
@@ -29,17 +30,25 @@ pub(crate) struct Page {
 
 impl Phone {
     /// Begins a request. Any request shows that the phone's backup still runs.
-    pub(crate) async fn check_in(drive: &Drive, device: &str, folder: &FolderPath) -> Self {
+    pub(crate) async fn check_in(drive: &Drive, device: &str, folder: &FolderPath) -> Result<Self> {
         let client = SyncClient::new(&drive.context, Some(device));
-        drive.capsules.check_in_phone(&client, folder).await;
-        Self { drive: drive.clone(), device: device.into(), client, folder: folder.clone() }
+        drive.capsules.check_in_phone(&client, folder).await?;
+        Ok(Self { drive: drive.clone(), device: device.into(), client, folder: folder.clone() })
+    }
+
+    /// Refuses a path that the phone may not read. Its app would take a 404 to mean that the photos were deleted.
+    pub(crate) async fn check_reach(&self, path: &str) -> Result<()> {
+        let is_on_the_way = FolderPath::new(path).contains(&self.folder);
+        let path: &str = if is_on_the_way { &self.folder } else { path };
+        self.drive.context.allow(&need("list", path)).await?;
+        self.drive.context.allow(&need("get", path)).await
     }
 
     pub(crate) async fn note_failed_upload(&self) {
         self.drive.capsules.note_failed_upload(&self.client, &self.folder).await;
     }
 
-    /// What a stat of a file must report. For a download, see [`Seen::into_file`].
+    /// What a stat of a file must report.
     pub(crate) async fn sees(&self, path: &str) -> Result<Seen> {
         self.drive.capsules.seen_by_client(&self.client, path).await
     }

@@ -5,10 +5,11 @@
 //! this member has seen such a lookup, and no put since.
 
 use crate::{
+    limits::RECENT_FILES_MAX,
     methods::Method,
-    recent::{Recent, Subject},
     request::{Head, UrlPath, parent_of},
 };
+use althing_capsules::recent::{Recent, Subject};
 use althing_protocol::{Error, Result};
 use http::{HeaderMap, HeaderValue, header, request::Parts};
 use std::time::{Duration, Instant};
@@ -23,7 +24,7 @@ enum Step {
 }
 
 #[derive(Default)]
-pub(crate) struct Cleanups(Recent<Step>);
+pub(crate) struct Cleanups(Recent<Step, RECENT_FILES_MAX>);
 
 impl Cleanups {
     pub(crate) fn note(&self, request: &Parts) {

@@ -5,7 +5,7 @@
 //!                                         └─> call ─> dav-server ─> snapshot, locks
 //! ```
 //!
-//! `dav-server` evaluates conditions, locks and ranges, and writes the XML, but never changes a file.
+//! `dav-server` evaluates conditions, locks and ranges, but never changes a file.
 //! `docs/internals/webdav.md` explains why.
 //!
 //! Out of scope: sockets, TLS and the checks of `Host` and `Origin`.
@@ -15,13 +15,13 @@ mod call;
 mod camera;
 mod cleanups;
 mod drive;
+mod edits;
 mod files;
 mod limits;
 mod locks;
 mod methods;
 mod moves;
 mod passwords;
-mod recent;
 mod reply;
 mod request;
 mod saves;

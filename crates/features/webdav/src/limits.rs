@@ -14,3 +14,7 @@ pub(crate) const NAMESPACE_BYTES_MAX: usize = 2 << 10;
 pub(crate) const MEASURE_WAIT_MAX: Duration = Duration::from_secs(20);
 /// Files of a folder that are copied or deleted concurrently, so that they can share a log flush.
 pub(crate) const FILES_AT_ONCE: usize = 16;
+/// How many files a member remembers a device's last read or lookup of.
+pub(crate) const RECENT_FILES_MAX: usize = 50_000;
+/// How many locks, lock files, emptied texts and phones a member remembers.
+pub(crate) const RECENT_NOTES_MAX: usize = 4_096;

@@ -10,9 +10,13 @@
 //! ```
 //!
 //! Each step decides from the files and the trash alone, so the steps may reach different members. But links are handed on
-//! only if this member saw the device open the document. All paths must be in their stored spelling.
+//! only if this member has [evidence of an edit](crate::edits). All paths must be in their stored spelling.
 
-use crate::{drive::Drive, moves};
+use crate::{
+    drive::Drive,
+    edits::{Editor, Replacement},
+    moves,
+};
 use althing_capsules::{
     Attributes, Received,
     camera::Delivery,
@@ -22,16 +26,20 @@ use althing_capsules::{
 use althing_media_kinds::litter::{is_backup_of, is_draft_of};
 use althing_protocol::Result;
 use althing_realm::Freshness;
+use futures::FutureExt;
 use http::{HeaderMap, header};
+
+pub(crate) fn is_from_office(headers: &HeaderMap) -> bool {
+    let agent = headers.get(header::USER_AGENT).and_then(|it| it.to_str().ok()).unwrap_or_default();
+    ["Microsoft Office", "LibreOffice"].iter().any(|it| agent.starts_with(it))
+}
 
 /// What the headers of a put say about its content. It counts only if their conditions hold.
 pub(crate) fn evidence(headers: &HeaderMap) -> Option<Evidence> {
     let text = |name: &str| headers.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default();
-    let agent = text(header::USER_AGENT.as_str());
-    let is_office = ["Microsoft Office", "LibreOffice"].iter().any(|it| agent.starts_with(it));
     let has_lock = text("if").contains("<opaquelocktoken:");
     let names_version = text(header::IF_MATCH.as_str()).contains('"');
-    if names_version || (has_lock && is_office) {
+    if names_version || (has_lock && is_from_office(headers)) {
         return Some(Evidence::Edited);
     }
     has_lock.then_some(Evidence::Locked)
@@ -41,6 +49,8 @@ pub(crate) fn evidence(headers: &HeaderMap) -> Option<Evidence> {
 pub(crate) struct Put<'a> {
     pub(crate) path: &'a str,
     pub(crate) received: &'a Received,
+    /// The first bytes of the body.
+    pub(crate) beginning: &'a [u8],
     pub(crate) attributes: Attributes,
     /// The revision that the path must have, where 0 means that it is vacant.
     pub(crate) revision: Option<u64>,
@@ -48,9 +58,9 @@ pub(crate) struct Put<'a> {
 }
 
 /// Commits a put, and returns its log index, unless a camera folder has this file already.
-pub(crate) async fn put(drive: &Drive, put: Put<'_>, was_opened: bool) -> Result<Option<u64>> {
+pub(crate) async fn put(drive: &Drive, put: Put<'_>, editor: &Editor<'_>) -> Result<Option<u64>> {
     let Drive { capsules, context, .. } = drive;
-    let Put { path, received, attributes, mut revision, mut evidence } = put;
+    let Put { path, received, beginning, attributes, mut revision, mut evidence } = put;
     let mut change = capsules.seal(context, received, attributes).await?.noting_litter(received)?;
     if revision.unwrap_or(0) == 0
         && let Some(index) = bring_back(drive, path, Successor::Put).await?
@@ -58,47 +68,45 @@ pub(crate) async fn put(drive: &Drive, put: Put<'_>, was_opened: bool) -> Result
         revision = Some(index);
         evidence = Some(Evidence::Edited);
     }
-    if was_opened && let Some(evidence) = evidence {
+    if let Some(evidence) = evidence
+        && editor.is_edit(path, Replacement::Put(beginning)).boxed().await
+    {
         change = capsules.as_save(context, change, path, evidence).await?;
     }
     let delivery = Delivery { if_revision: revision, ..Delivery::default() };
     Ok(capsules.deliver(context, change, delivery).await?.require_stored(path)?.index)
 }
 
-/// How a move treats the file at its destination.
-#[derive(Clone, Copy)]
-pub(crate) struct Destination {
-    pub(crate) replace: bool,
-    /// Whether the device has opened that file, and so may be bringing its next version.
-    pub(crate) was_opened: bool,
-}
-
 /// Moves a file. The one at its destination must not have been deleted to make room.
-pub(crate) async fn move_file(drive: &Drive, route: Route, target: Destination) -> Result<()> {
+pub(crate) async fn move_file(
+    drive: &Drive,
+    route: Route,
+    replace: bool,
+    editor: &Editor<'_>,
+) -> Result<()> {
     let Drive { capsules, context, .. } = drive;
     let Route { from, to } = &route;
-    let replace = target.replace;
     if is_backup_of(to, from) && capsules.set_aside(context, &route, replace).await? {
         return Ok(());
     }
     if is_draft_of(from, to) && !capsules.changes_privacy(&route)? {
-        return publish(drive, &route, target).await;
+        return publish(drive, &route, replace, editor).await;
     }
     let input = MoveInput { from: route.from, to: route.to, replace, ..MoveInput::default() };
     moves::step(drive, input).await.map(drop)
 }
 
 /// Gives a temporary file its document's name. If the document exists, only its content changes.
-async fn publish(drive: &Drive, route: &Route, target: Destination) -> Result<()> {
+async fn publish(drive: &Drive, route: &Route, replace: bool, editor: &Editor<'_>) -> Result<()> {
     let Drive { capsules, tree, context } = drive;
     let Route { from, to } = route;
     let removal = capsules.remove(context, from).await?;
     let returned = bring_back(drive, to, Successor::Draft(from.clone())).await?;
     let path = to.clone();
     let present = capsules.inspect(Freshness::Local, move |it, view| it.find(view, &path)).await?;
-    let change = if returned.is_some() || (target.replace && present.is_some()) {
+    let change = if returned.is_some() || (replace && present.is_some()) {
         let mut save = capsules.copy(context, from, to, None).await?;
-        if target.was_opened {
+        if editor.is_edit(to, Replacement::Draft(from)).boxed().await {
             save = capsules.as_save(context, save, to, Evidence::Edited).await?;
         }
         let attached = tree.merge_draft(route.clone()).await?;

@@ -12,7 +12,7 @@ use crate::{
 };
 use althing_capsules::{Body, Capsules};
 use althing_operations::Context;
-use althing_protocol::Result;
+use althing_protocol::{Kind, Result};
 use althing_vdfs::Tree;
 use axum::response::Response;
 use futures::{FutureExt, future::BoxFuture};
@@ -66,12 +66,17 @@ impl Service {
         let drive = Drive { capsules, tree, context: login.confine(context) };
         Box::pin(async move {
             let phone = match &login.camera {
-                Some(folder) => Some(Phone::check_in(&drive, &login.device, folder).await),
+                Some(folder) => Some(Phone::check_in(&drive, &login.device, folder).await?),
                 None => None,
             };
-            let uploader = phone.clone().filter(|_| request.head.method == http::Method::PUT);
-            let answered = answer(Files::new(drive, device, phone), request).await;
-            if let Some(phone) = uploader.filter(|_| answered.is_err()) {
+            let method = Method::of(&request.head.method);
+            let answered = answer(Files::new(drive, device, phone.clone()), request).await;
+            // An app that cannot list never gets as far as an upload.
+            let stops_backup = answered.as_ref().is_err_and(|error| {
+                method == Some(Method::Put)
+                    || (method == Some(Method::Propfind) && error.kind == Kind::Denied)
+            });
+            if let Some(phone) = phone.filter(|_| stops_backup) {
                 phone.note_failed_upload().await;
             }
             answered

@@ -1,7 +1,6 @@
 //! The file system that the library sees: the few entries that one request names, and no way to change them.
 
 use crate::files::Entry;
-use althing_protocol::{Error, Result};
 use bytes::{Buf, Bytes};
 use dav_server::{
     davpath::DavPath,
@@ -10,24 +9,23 @@ use dav_server::{
         FsStream, OpenOptions, ReadDirMeta,
     },
 };
-use futures::{FutureExt, StreamExt, future, stream::BoxStream};
+use futures::{FutureExt, future};
 use http::StatusCode;
-use parking_lot::Mutex;
-use std::{collections::HashMap, io::SeekFrom, sync::Arc, time::SystemTime};
+use std::{
+    collections::HashMap,
+    io::SeekFrom,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::SystemTime,
+};
 
 #[derive(Clone, Default)]
 pub(crate) struct Snapshot {
     /// By path, as the client spelled it and without a trailing slash.
     entries: HashMap<String, Entry>,
-    pub(crate) free_bytes: Option<u64>,
-    state: Arc<Mutex<State>>,
-}
-
-#[derive(Default)]
-struct State {
-    children: Option<BoxStream<'static, Result<Entry>>>,
-    listing_failure: Option<Error>,
-    has_tried_to_write: bool,
+    has_tried_to_write: Arc<AtomicBool>,
 }
 
 impl Snapshot {
@@ -36,18 +34,9 @@ impl Snapshot {
         self
     }
 
-    pub(crate) fn set_children(&self, children: BoxStream<'static, Result<Entry>>) {
-        self.state.lock().children = Some(children);
-    }
-
-    /// The library skips the errors of a listing, and a sync client would delete the files that seem to be gone.
-    pub(crate) fn check_listing(&self) -> Result<()> {
-        self.state.lock().listing_failure.clone().map_or(Ok(()), Err)
-    }
-
     /// Whether the request has passed all of the library's checks.
     pub(crate) fn has_tried_to_write(&self) -> bool {
-        self.state.lock().has_tried_to_write
+        self.has_tried_to_write.load(Ordering::Relaxed)
     }
 
     fn entry(&self, path: &DavPath) -> Option<Entry> {
@@ -55,7 +44,7 @@ impl Snapshot {
     }
 
     fn stop<T: Send + 'static>(&self) -> FsFuture<'_, T> {
-        self.state.lock().has_tried_to_write = true;
+        self.has_tried_to_write.store(true, Ordering::Relaxed);
         future::err(FsError::Forbidden).boxed()
     }
 }
@@ -82,18 +71,8 @@ impl DavFileSystem for Snapshot {
         _: &'a DavPath,
         _: ReadDirMeta,
     ) -> FsFuture<'a, FsStream<Box<dyn DavDirEntry>>> {
-        let children = self.state.lock().children.take();
-        // Outside a listing, this is the first step of deleting a folder.
-        let Some(children) = children else { return self.stop() };
-        let state = Arc::clone(&self.state);
-        let entries = children.map(move |child| match child {
-            Ok(entry) => Ok(Box::new(entry) as Box<dyn DavDirEntry>),
-            Err(error) => {
-                state.lock().listing_failure = Some(error);
-                Err(FsError::GeneralFailure)
-            }
-        });
-        future::ok(entries.boxed()).boxed()
+        // This is the first step of deleting a folder.
+        self.stop()
     }
 
     fn create_dir<'a>(&'a self, _: &'a DavPath) -> FsFuture<'a, ()> {
@@ -123,12 +102,6 @@ impl DavFileSystem for Snapshot {
     ) -> FsFuture<'a, Vec<(StatusCode, DavProp)>> {
         self.stop()
     }
-
-    fn get_quota(&self) -> FsFuture<'_, (u64, Option<u64>)> {
-        // The used space would count other people's private files.
-        let quota = self.free_bytes.map(|free| (0, Some(free)));
-        future::ready(quota.ok_or(FsError::NotImplemented)).boxed()
-    }
 }
 
 fn describe(entry: Option<Entry>) -> FsFuture<'static, Box<dyn DavMetaData>> {
@@ -145,26 +118,12 @@ impl DavMetaData for Entry {
         Ok(self.modified)
     }
 
-    fn created(&self) -> FsResult<SystemTime> {
-        Ok(self.modified)
-    }
-
     fn is_dir(&self) -> bool {
         self.is_folder()
     }
 
     fn etag(&self) -> Option<String> {
         self.etag.clone()
-    }
-}
-
-impl DavDirEntry for Entry {
-    fn name(&self) -> Vec<u8> {
-        althing_capsules::path::name(&self.path).into()
-    }
-
-    fn metadata(&self) -> FsFuture<'_, Box<dyn DavMetaData>> {
-        describe(Some(self.clone()))
     }
 }
 

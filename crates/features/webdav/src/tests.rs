@@ -189,3 +189,21 @@ async fn a_device_lists_its_own_spelling_and_cannot_delete_by_the_other() {
         server.send(&format!("DELETE {own}"), "", 204).await;
     }
 }
+
+#[tokio::test]
+async fn a_lock_taken_during_an_upload_stops_it_and_is_listed_as_text() {
+    const LOCK: &str = "<lockinfo xmlns='DAV:'><lockscope><exclusive/></lockscope>\
+        <locktype><write/></locktype><owner>&lt;b</owner></lockinfo>";
+    let server = Server::start().await;
+    let rival = Arc::clone(&server);
+    let slow = stream::once(async move {
+        rival.send("LOCK /d/a", LOCK, 200).await;
+        Ok(bytes::Bytes::from("new"))
+    });
+    server.stream("PUT /d/a", slow.boxed(), 423).await;
+    let listing = server.send("PROPFIND /d | user-agent: Microsoft-WebDAV", "", 207).await;
+    assert_eq!(xmltree::Element::parse(listing.as_bytes()).unwrap().children.len(), 2);
+    for part in [">/dav/d/<", "<D:owner>&lt;b<", "getcontentlength>3<", "Attributes>00000010<"] {
+        assert!(listing.contains(part), "{part}: {listing}");
+    }
+}

@@ -61,6 +61,7 @@ mod pin;
 mod placement;
 mod policy;
 mod put;
+pub mod recent;
 mod record;
 mod records;
 pub mod saves;

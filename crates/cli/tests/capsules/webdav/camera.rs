@@ -64,8 +64,13 @@ fn the_next_backup_neither_undoes_tidying_nor_deletes() {
     phone.has_nothing_to_do("sync roll :webdav:");
     assert_eq!(photos(&house), ["kept.jpg", "new.jpg"]);
 
-    house.says("file mv /photos/cam /photos/2026");
-    phone.has_nothing_to_do("sync roll :webdav:");
+    let listing = phone.rclone("lsf -R --files-only :webdav:");
+    for change in ["file mv /photos/cam /photos/2026", "camera add /photos/cam/2026"] {
+        house.says(change);
+        phone.has_nothing_to_do("sync roll :webdav:");
+    }
+    house.says("camera resend /photos/cam");
+    assert_eq!(phone.rclone("lsf -R --files-only :webdav:"), listing);
 }
 
 #[test]
@@ -83,8 +88,7 @@ fn two_phones_may_use_one_name_and_upload_through_temporary_ones() {
     assert_eq!(photos(&house), ["kept (2).jpg", "kept.jpg"]);
     phone.has_nothing_to_do("copy roll :webdav:");
     tablet.has_nothing_to_do("copy other :webdav:");
-    assert_eq!(phone.rclone("cat :webdav:kept.jpg"), "kept");
-    assert_eq!(tablet.rclone("cat :webdav:kept.jpg"), "from the tablet");
+    assert_eq!(house.says("file get /photos/cam/kept.jpg"), "kept");
 
     house.says(&format!("{AS_ANN} password revoke tablet"));
     let listed = house.says("camera list");
@@ -104,7 +108,5 @@ fn a_phone_that_compares_only_names_still_sends_its_photos() {
     tablet.rclone("copyto other/kept.jpg :webdav:kept.jpg --ignore-existing");
     assert_eq!(photos(&house), ["kept (2).jpg", "kept.jpg"]);
     assert_eq!(tablet.rclone("lsf --files-only :webdav:"), "kept.jpg\n");
-
-    house.says("camera remove /photos/cam");
-    assert_eq!(tablet.rclone("cat :webdav:kept.jpg"), "kept");
+    assert_eq!(tablet.rclone("cat :webdav:kept.jpg"), "from the tablet");
 }

@@ -49,16 +49,20 @@ impl Laptop {
         command
     }
 
-    /// Without retries, which would hide a wrong answer.
     fn rclone(&self, line: &str) -> Ran {
+        succeeds(&mut self.rclone_command(line))
+    }
+
+    /// Without retries, which would hide a wrong answer.
+    fn rclone_command(&self, line: &str) -> Command {
         let obscured = succeeds(self.program("rclone").args(["obscure", &self.password])).out;
-        succeeds(
-            self.program("rclone")
-                .args(line.split(' '))
-                .args(["--webdav-url", &self.url, "--webdav-vendor=owncloud", "--webdav-user=ann"])
-                .args(["--retries=1", "--low-level-retries=1"])
-                .env("RCLONE_WEBDAV_PASS", obscured.trim()),
-        )
+        let mut rclone = self.program("rclone");
+        rclone
+            .args(line.split(' '))
+            .args(["--webdav-url", &self.url, "--webdav-vendor=owncloud", "--webdav-user=ann"])
+            .args(["--retries=1", "--low-level-retries=1"])
+            .env("RCLONE_WEBDAV_PASS", obscured.trim());
+        rclone
     }
 
     /// cadaver's exit code ignores failed commands, so this counts its confirmations.
@@ -138,6 +142,18 @@ fn rclone_brings_back_names_contents_empty_folders_and_times() {
     laptop.rclone("purge :webdav:moved");
     let left = laptop.rclone("lsf :webdav:").out;
     assert!(!left.contains("tree") && !left.contains("moved"), "{left}");
+}
+
+#[test]
+fn rclone_cannot_move_private_files_into_a_shared_folder() {
+    let laptop = Laptop::new();
+    laptop.house.put("/ann/diary", "private");
+    laptop.house.put("/docs/a", "shared");
+    laptop.house.says("private add /ann ann");
+    let ran = Ran::from(laptop.rclone_command("move :webdav:ann :webdav:docs").output().unwrap());
+    assert!(ran.code != 0 && ran.err.contains("copy it there instead"), "{ran:?}");
+    assert_eq!(laptop.house.paths("/docs"), ["/docs/a"]);
+    assert_eq!(laptop.rclone("cat :webdav:ann/diary").out, "private");
 }
 
 /// cadaver neither descends into folders nor sends file times.

@@ -97,18 +97,20 @@ fn a_members_phone_gets_a_private_folder_that_outlasts_its_password() {
     assert_eq!(made["is_private"], true);
     let lost = device(&house.user, &made);
     lost.does("PUT /camera/ann/phone/a.jpg", &[], "photo");
-    assert_eq!(status(&lost, "GET /docs/a"), 404);
+    assert_eq!(status(&lost, "PROPFIND /docs/"), 403);
     assert_eq!(status(&lost, "PUT /camera/ann/a.jpg"), 403);
     assert_eq!(house.run("--token-file ben file get /camera/ann/phone/a.jpg -").code, DENIED);
     house.says("--token-file ann file mv /camera/ann/phone/a.jpg /camera/ann/sorted.jpg");
 
     let grants = house.says("grants");
-    let phone = device(&house.user, &house.json("--token-file ann password new phone --camera"));
+    refuses(&house, "--token-file ann password new phone --camera", "another name");
+    let again = "--token-file ann password new phone --same-phone";
+    let phone = device(&house.user, &house.json(again));
     assert_eq!(house.says("grants"), grants);
     assert_eq!(status(&lost, "GET /docs/a"), 401);
     let listed = house.json("--token-file ann camera list");
     assert_eq!(listed["folders"][0]["clients"][0]["has_connected"], false);
-    assert_eq!(status(&phone, "HEAD /camera/ann/phone/a.jpg"), 404);
+    assert_eq!(status(&phone, "HEAD /camera/ann/phone/a.jpg"), 200);
     let mistyped = phone.send("PUT /camera/ann/fone/a.jpg", &[], "").body;
     assert!(mistyped.contains("/dav/camera/ann/phone/"), "{mistyped}");
     phone.does("PUT /camera/ann/phone/a.jpg", &[], "photo");
@@ -116,10 +118,43 @@ fn a_members_phone_gets_a_private_folder_that_outlasts_its_password() {
 
     let clients = || house.json("--token-file ann camera list")["folders"][0]["clients"].clone();
     assert_eq!(clients().as_array().unwrap().len(), 1);
-    let notes = house.run("--token-file ann password new phone --camera").err;
-    assert!(notes.contains("keeps its folder") && notes.contains("upload only"), "{notes}");
+    refuses(&house, &format!("{again} --camera /camera/ann"), "keeps its folder");
     house.says("--token-file ann password revoke phone");
     assert_eq!(clients(), json!([]));
+
+    refuses(&house, "--token-file ann password new phone --camera", "--same-phone");
+    let phone = device(&house.user, &house.json(again));
+    assert!(phone.send("PROPFIND /camera/ann/phone/", &[], "").body.contains("a.jpg"));
+    refuses(&house, "--token-file ann camera remove /camera/ann/phone", "ann/phone sends");
+    house.says("--token-file ann password revoke phone");
+    house.says("--token-file ann camera remove /camera/ann/phone");
+    refuses(&house, again, "no record");
+}
+
+#[test]
+fn a_phone_is_refused_rather_than_shown_fewer_photos() {
+    const SET_UP: &str = "--token-file ann password new phone --camera /cam --shared";
+    let mut house = household();
+    let phone = device(&house.user, &house.json(SET_UP));
+    phone.does("PUT /cam/a.jpg", &[], "first");
+    phone.does("PUT /cam/b.jpg", &[], "second");
+    assert_eq!(phone.does("GET /cam/b.jpg", &[], "").body, "second");
+    assert!(phone.send("GET /cam/a.jpg", &[], "").body.contains("a computer's password"));
+
+    house.says("key recovery --out words");
+    house.says("backup saved");
+    phone.does("PUT /cam/c.jpg", &[], "not in the backup");
+    house.down();
+    house.says("restore saved --words words --yes");
+    house.up(&[]);
+    let refused = phone.at(&house.user).send("PROPFIND /cam/", &[], "");
+    assert!(refused.status == 403 && refused.body.contains("restored"), "{}", refused.body);
+    house.soon("status", "ann/phone is paused");
+    let phone = device(&house.user, &house.json(&format!("{SET_UP} --same-phone")));
+    assert!(phone.send("PROPFIND /cam/", &[], "").body.contains("a.jpg"));
+
+    house.says("private add /cam ben");
+    assert_eq!(status(&phone, "PROPFIND /cam/"), 403);
 }
 
 #[test]

@@ -9,6 +9,7 @@ use std::{
 };
 
 const PHOTO: &[u8] = include_bytes!("../media/1965.jpg");
+const ORIGINAL: &str = "The tax return is due at the end of May.";
 
 /// `@` stands for the document's folder. `EMPTY` is a put without a body.
 const SAVES: [(&str, &str); 7] = [
@@ -49,6 +50,10 @@ fn replay(device: &Device, steps: &str, content: &str) {
     }
 }
 
+fn edited(addition: &str) -> String {
+    format!("{addition}: {ORIGINAL}")
+}
+
 fn house_with_ann() -> (House, Device) {
     let house = House::new();
     let ann = Device::of(&house.user, "ann");
@@ -62,10 +67,10 @@ fn link_file(path: &str) -> String {
 
 /// Creates a file, which Ann shares.
 fn share(house: &House, path: &str) {
-    house.user.write("original", "original");
+    house.user.write("original", ORIGINAL);
     house.says(&format!("file put original {path} --meta topic=tax"));
     house.says(&format!("--token-file ann.token share new {path} --out {}", link_file(path)));
-    assert_eq!(guest_reads(house, path).as_deref(), Some("original"));
+    assert_eq!(guest_reads(house, path).as_deref(), Some(ORIGINAL));
 }
 
 fn guest_reads(house: &House, path: &str) -> Option<String> {
@@ -90,19 +95,19 @@ fn a_saved_document_keeps_its_entry_its_link_and_its_history() {
         let before = house.json(&format!("entry show {path}"));
         ann.does(&format!("GET {path}"), &[], "");
         // The UUID is derived at the first save, and stored at the second.
-        replay(&ann, &steps, "second");
+        replay(&ann, &steps, &edited("second"));
         house.says(&format!("sidecar put {path} note paid"));
-        replay(&ann, &steps, "third");
+        replay(&ann, &steps, &edited("third"));
 
         let after = house.json(&format!("entry show {path}"));
         assert_eq!(after["id"], before["id"], "{client}");
         assert_eq!(after["content_type"], "text/plain", "{client}");
         assert_eq!(house.says(&format!("sidecar get {path} note")), "paid", "{client}");
-        assert_eq!(guest_reads(&house, &path).as_deref(), Some("third"), "{client}");
+        assert_eq!(guest_reads(&house, &path), Some(edited("third")), "{client}");
         house.ends(&format!("--json file list -r {folder}/"), 0, "topic");
         assert_eq!(trashed(&house, &folder), [path.as_str(); 2], "{client}");
         house.says(&format!("file undelete {path} --replace"));
-        assert_eq!(house.says(&format!("file get {path}")), "second", "{client}");
+        assert_eq!(house.says(&format!("file get {path}")), edited("second"), "{client}");
     }
 }
 
@@ -112,13 +117,14 @@ fn another_persons_edit_keeps_a_link_but_their_copy_ends_it() {
     let ben = Device::of(&house.user, "ben");
     let path = "/docs/a.odt";
     share(&house, path);
-    let shows = |text| assert_eq!(guest_reads(&house, path).unwrap_or_default(), text);
+    let shows = |text: &str| assert_eq!(guest_reads(&house, path).unwrap_or_default(), text);
     replay(&ben, "MOVE /docs/a.odt /docs/~WRL1.tmp; MOVE /docs/~WRL1.tmp /docs/a.odt", "");
-    shows("original");
+    shows(ORIGINAL);
     let etag = ben.does("GET /docs/a.odt", &[], "").header("etag");
-    ben.does("PUT /docs/a.odt", &[&format!("If-Match: {etag}")], "from GNOME");
-    shows("from GNOME");
+    ben.does("PUT /docs/a.odt", &[&format!("If-Match: {etag}")], edited("GNOME"));
+    shows(&edited("GNOME"));
     let condition = format!("If: ({})", ben.lock(path));
+    ben.does("GET /docs/a.odt", &[], "");
     ben.does("PUT /docs/a.odt", &[&condition, "User-Agent: LibreOffice"], "from LibreOffice");
     shows("from LibreOffice");
     ben.does("PUT /docs/a.odt", &[&condition], "dragged over it");
@@ -142,23 +148,51 @@ fn a_link_never_shows_another_photo_or_a_file_that_merely_took_the_name() {
         ann.does(&format!("MKCOL {folder}"), &[], "");
         share(&house, &path);
         ann.does(&format!("GET {path}"), &[], "");
-        replay(&ann, &steps.replace('@', &folder).replace("a.txt", name), "another");
+        replay(&ann, &steps.replace('@', &folder).replace("a.txt", name), &edited("another"));
         assert_eq!(guest_reads(&house, &path), None, "{name}: {steps}");
         assert_eq!(trashed(&house, &folder), [path], "{name}: {steps}");
     }
 }
 
 #[test]
-fn saving_over_a_document_without_opening_it_ends_its_link() {
+fn saving_over_a_document_after_a_preview_ends_its_link() {
     let (house, ann) = house_with_ann();
     for (client, steps) in SAVES {
         let folder = format!("/{client}");
         let path = format!("{folder}/a.txt");
         share(&house, &path);
-        ann.does(&format!("HEAD {path}"), &[], "");
+        ann.does(&format!("GET {path}"), &[], "");
         replay(&ann, &steps.replace('@', &folder), "unrelated");
         assert_eq!(guest_reads(&house, &path), None, "{client}");
     }
+}
+
+#[test]
+fn any_content_keeps_a_link_only_while_the_document_is_held_open() {
+    const WORD: &str = "PUT @/~WRD0.tmp; MOVE @/contract.doc @/~WRL1.tmp; \
+        MOVE @/~WRD0.tmp @/contract.doc; DELETE @/~WRL1.tmp";
+    const IN_PLACE: &str = "LOCK @/contract.doc; PUT @/contract.doc; UNLOCK @/contract.doc";
+    let (house, ann) = house_with_ann();
+    for (folder, lock_file, save) in
+        [("/word", "~$ntract.doc", WORD), ("/libre", ".~lock.contract.doc%23", IN_PLACE)]
+    {
+        let path = format!("{folder}/contract.doc");
+        let save = save.replace('@', folder);
+        share(&house, &path);
+        replay(&ann, &format!("PUT {folder}/{lock_file}; GET {path}"), "ann");
+        for content in ["rewritten", "and again"] {
+            replay(&ann, &save, content);
+            assert_eq!(guest_reads(&house, &path).as_deref(), Some(content), "{folder}");
+        }
+        replay(&ann, &format!("DELETE {folder}/{lock_file}; {save}"), "unrelated");
+        assert_eq!(guest_reads(&house, &path), None, "{folder}");
+    }
+
+    share(&house, "/d/a");
+    replay(&ann, "LOCK /d/a; GET /d/a; PUT /d/a; UNLOCK /d/a", "rewritten");
+    assert_eq!(guest_reads(&house, "/d/a").as_deref(), Some("rewritten"));
+    replay(&ann, "PUT /d/a.tmp; MOVE /d/a.tmp /d/a", "unrelated");
+    assert_eq!(guest_reads(&house, "/d/a"), None);
 }
 
 #[test]

@@ -111,7 +111,12 @@ impl Home {
 
     fn move_by_webdav(&self, credentials: &Value, from: &str, to: &str) {
         let headers = [basic(&credentials["login"]), destination(to)].concat();
-        request(self.host("address"), &format!("MOVE /dav{from}"), &headers, b"").unwrap();
+        let moved = request(self.host("address"), &format!("MOVE /dav{from}"), &headers, b"");
+        // A drive refuses to give a file more readers, and points to the command.
+        if let Err(answer) = moved {
+            assert!(answer.contains("others would see more"), "{answer}");
+            self.does(&format!("capsule mv {from} {to} --widen"));
+        }
     }
 
     /// The paths of the versions that a token sees in the trash.

@@ -2,7 +2,10 @@
 
 use super::{BUCKET, DAY_SECONDS, OWNER, Server, WRITER, code};
 use crate::{body, conditions::Conditions, copy, delete, get, multipart, place::Place, put};
-use althing_capsules::{Announced, Attributes, body_of, camera::Delivery};
+use althing_capsules::{
+    Announced, Attributes, FolderPath, body_of,
+    camera::{Delivery, Sender},
+};
 use althing_context::{Feature, Problem};
 use althing_protocol::{Error, Kind, SYS, sys, v1};
 use althing_realm::now_us;
@@ -225,7 +228,7 @@ async fn failing_uploads_are_a_problem_until_one_succeeds() {
     server.send("a.jpg", "photo").await;
     assert!(server.problems_in(2).await.is_empty());
 
-    let folder = althing_capsules::FolderPath::new("/box");
+    let folder = FolderPath::new("/box");
     call.capsules.expect_phone(&call.context, "pixel", folder).await.unwrap();
     assert!(format!("{:?}", server.problems_in(2).await).contains("never connected"));
 }
@@ -265,4 +268,28 @@ async fn a_version_id_deletes_no_photo() {
         assert_eq!(code(deleted), outcome);
     }
     assert_eq!(server.shown_to(OWNER, "").await, ["a.jpg"]);
+}
+
+#[tokio::test]
+async fn a_key_shares_its_directory_with_no_other_sender() {
+    let server = Server::with_camera().await;
+    let call = server.call(OWNER);
+    let send = async |device: Option<&str>, key: &str| {
+        let place = Place::new(BUCKET, key);
+        let body = body_of(key.into());
+        let stored = put::store(&call, &place, Attributes::default(), Default::default(), body);
+        let (change, _) = stored.await.unwrap();
+        let sender = Sender::SyncClient { device: device.map(str::to_owned), spelled: None };
+        let delivery = Delivery { sender, ..Delivery::default() };
+        call.capsules.deliver(&call.context, change, delivery).await
+    };
+    call.capsules.expect_phone(&call.context, "pixel", FolderPath::new("/box")).await.unwrap();
+    server.send("a.jpg", "photo").await;
+    send(Some("pixel"), "own/b.jpg").await.unwrap();
+    for (device, key) in [(None, "c.jpg"), (Some("pixel"), "c.jpg"), (None, "own/c.jpg")] {
+        assert_eq!(send(device, key).await.unwrap_err().kind, Kind::Denied, "{device:?} {key}");
+    }
+    call.capsules.revoke_phone(call.context.caller.key, "pixel").await.unwrap();
+    send(None, "own/d.jpg").await.unwrap();
+    assert_eq!(server.shown_to(OWNER, "").await, ["a.jpg", "own/b.jpg", "own/d.jpg"]);
 }

@@ -30,7 +30,6 @@ impl Files {
             Some(change) => change,
             None => self.copy_result(source, to).boxed().await?,
         };
-        capsules.note_private_copy(context, source, to)?;
         capsules.commit(context, change.expect(to, (!replace).then_some(0))).await?;
         if is_linked && !source.show(context).transforms.is_empty() {
             capsules.mark_copy(source, false).await?;
@@ -49,6 +48,7 @@ impl Files {
                 capsule.path
             )));
         }
+        capsules.note_private_copy(context, source, to).await?;
         let content_type = Some(capsule.content_type);
         let attributes = Attributes { content_type, metadata: capsule.metadata, etag: None };
         let announced =

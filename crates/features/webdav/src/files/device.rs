@@ -3,11 +3,14 @@
 use super::{Entry, Files};
 use crate::{
     cleanups::Cleanups,
-    recent::{Recent, Subject},
+    edits::{Editor, Edits},
+    limits::RECENT_NOTES_MAX,
     request::Head,
 };
 use althing_capsules::{
+    camera::is_transient,
     need,
+    recent::{Recent, Subject},
     spelling::{Deletion, Spellings},
 };
 use althing_protocol::{Error, Result};
@@ -16,14 +19,22 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long a program may have a document open without saving it.
-const OPEN_MAX: Duration = Duration::from_hours(7 * 24);
+/// How long a phone may read its last upload back, as apps do to test a connection.
+const READ_BACK_MAX: Duration = Duration::from_secs(60);
 
 /// What this member has seen of all devices since it started.
 #[derive(Default)]
 pub(crate) struct Activity {
     pub(crate) cleanups: Cleanups,
-    opened: Recent<Instant>,
+    edits: Edits,
+    /// Each phone's last upload.
+    uploads: Recent<Upload, RECENT_NOTES_MAX>,
+}
+
+#[derive(Clone)]
+struct Upload {
+    path: String,
+    at: Instant,
 }
 
 /// The device that a request comes from.
@@ -34,25 +45,34 @@ pub(crate) struct Device {
 }
 
 impl Files {
-    /// Notes that the device has read or written the content at `path`.
-    pub(crate) fn note_opened(&self, path: &str) {
+    pub(crate) fn editor(&self) -> Editor<'_> {
+        Editor::new(&self.device.activity.edits, &self.local, self.device_id())
+    }
+
+    fn device_id(&self) -> Vec<u8> {
+        [&self.local.context.caller.key.0[..], self.device.name.as_bytes()].concat()
+    }
+
+    pub(super) fn note_upload(&self, path: &str) {
+        let upload = Upload { path: path.to_owned(), at: Instant::now() };
+        self.device.activity.uploads.insert(Subject::new(&self.device_id(), ""), upload);
+    }
+
+    /// Refuses a phone. It sees only what it has sent, so a restore would look complete and be partial.
+    pub(crate) fn begin_download(&self, path: &str) -> Result<()> {
         if self.phone.is_none() {
-            self.device.activity.opened.insert(self.subject(path), Instant::now());
+            self.editor().note_read(path);
+            return Ok(());
         }
-    }
-
-    /// "Save As" and a drag send the same requests as a save, but only a save needs the old content first.
-    pub(super) fn has_opened(&self, path: &str) -> bool {
-        self.device
-            .activity
-            .opened
-            .get(self.subject(path))
-            .is_some_and(|at| at.elapsed() < OPEN_MAX)
-    }
-
-    fn subject(&self, path: &str) -> Subject {
-        let device = format!("{}@{}", self.device.name, self.local.context.caller.key);
-        Subject::new(device.as_bytes(), path)
+        let last = self.device.activity.uploads.get(Subject::new(&self.device_id(), ""));
+        let is_test = last.is_some_and(|it| it.path == path && it.at.elapsed() < READ_BACK_MAX);
+        if is_test || is_transient(path) {
+            return Ok(());
+        }
+        Err(Error::denied(format!(
+            "file {path}: a phone's password is for uploads, and sees only part of the folder; to restore photos, \
+             use the page or a computer's password"
+        )))
     }
 
     pub(super) fn spellings(&self) -> Spellings<'_> {

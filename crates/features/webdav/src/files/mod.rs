@@ -7,6 +7,7 @@ mod copy;
 mod device;
 mod entrances;
 mod entry;
+mod glance;
 mod listing;
 mod write;
 
@@ -49,7 +50,7 @@ impl Place {
     /// The file to read. A phone also sees files that have left.
     pub(crate) fn content(&self) -> Result<&Found> {
         self.found.as_ref().ok_or_else(|| {
-            Error::not_found(format!(
+            Error::denied(format!(
                 "file {} was moved or deleted; a camera folder is for uploads, so set the app to upload only",
                 self.path
             ))
@@ -66,6 +67,9 @@ impl Files {
     /// If a file and a folder share the name, a trailing slash selects the folder.
     pub(crate) async fn locate(&self, url: &UrlPath) -> Result<Place> {
         let path = self.local.capsules.resolve(&self.local.context, &url.bare).boxed().await?;
+        if let Some(phone) = &self.phone {
+            phone.check_reach(&path).boxed().await?;
+        }
         let file = self.file(&path).boxed().await?;
         if (url.has_slash || file.entry.is_none()) && self.has_folder(&path).boxed().await? {
             return Ok(Place { entry: Some(Entry::folder(&path)), path, found: None });
@@ -81,6 +85,7 @@ impl Files {
         }
         let seen = match &self.phone {
             Some(phone) => except(UNSEEN, phone.sees(path).await)?,
+            None if self.is_vacant(path)? => None,
             None => Some(Seen::Actual),
         };
         match seen {
@@ -120,6 +125,9 @@ impl Files {
         let folder = FolderPath::new(path);
         if let Some(phone) = &self.phone {
             return phone.has_folder(&folder).await;
+        }
+        if let Some(exists) = self.glance_at_folder(&folder)? {
+            return Ok(exists);
         }
         // The dot sorts just before the slash, so this skips the names that merely begin alike.
         let after = Some(format!("{path}.{}", char::MAX));

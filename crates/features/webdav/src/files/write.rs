@@ -6,7 +6,7 @@ use crate::{
     moves,
     reply::except,
     request::parent_of,
-    saves::{self, Destination, Put},
+    saves::{self, Put},
 };
 use althing_capsules::{
     Announced, Attributes, FolderPath, Found, Received, body_of,
@@ -23,11 +23,16 @@ impl Files {
         let path = put.path;
         if let Some(phone) = &self.phone {
             phone.put(put.received, put.attributes).boxed().await?;
+            self.note_upload(path);
             return Ok(self.file(path).await.ok().and_then(|place| place.entry?.etag));
         }
-        let index = saves::put(&self.drive, put, self.has_opened(path)).boxed().await?;
+        let editor = self.editor();
+        let has_content = !put.beginning.is_empty();
+        let index = saves::put(&self.drive, put, &editor).boxed().await?;
         let Some(index) = index else { return Ok(None) };
-        self.note_opened(path);
+        if has_content {
+            editor.note_written(path);
+        }
         let mut context = self.drive.context.clone();
         context.read = Freshness::AtLeast(index);
         let found = self.drive.capsules.open(&context, path, false).await.ok();
@@ -81,6 +86,7 @@ impl Files {
                  `althing file rm`"
             )));
         }
+        self.editor().note_deleted(path);
         saves::delete_file(&self.drive, path, revision).boxed().await
     }
 
@@ -102,18 +108,17 @@ impl Files {
     }
 
     pub(crate) async fn move_file(&self, from: &str, to: &str, replace: bool) -> Result<()> {
-        match &self.phone {
-            Some(phone) => phone.move_file(from, to).boxed().await,
-            None => {
-                let route = Route { from: from.to_owned(), to: to.to_owned() };
-                let target = Destination { replace, was_opened: self.has_opened(to) };
-                saves::move_file(&self.drive, route, target).boxed().await?;
-                if self.has_opened(from) {
-                    self.note_opened(to);
-                }
-                Ok(())
-            }
+        let route = Route { from: from.to_owned(), to: to.to_owned() };
+        moves::check_file(&self.local, &route).boxed().await?;
+        if let Some(phone) = &self.phone {
+            phone.move_file(from, to).boxed().await?;
+            self.note_upload(to);
+            return Ok(());
         }
+        let editor = self.editor();
+        saves::move_file(&self.drive, route, replace, &editor).boxed().await?;
+        editor.note_moved(from, to);
+        Ok(())
     }
 
     /// Merges into an existing folder, so repeating an interrupted move finishes it.

@@ -55,6 +55,16 @@ impl Locks {
         self.failure.lock().take()
     }
 
+    /// Whether the realm certainly has no lock. This is much cheaper than reading the table.
+    pub(crate) fn are_absent(&self) -> Result<bool> {
+        Table::is_empty(&self.drive.capsules)
+    }
+
+    /// Whether the lock with this `token` is known to last.
+    pub(crate) async fn is_live(&self, token: &str) -> bool {
+        self.table().await.is_ok_and(|table| table.live.iter().any(|lock| lock.token == token))
+    }
+
     async fn table(&self) -> Result<&Table> {
         let read = || Table::read(&self.drive.capsules, self.drive.context.read);
         self.table.get_or_init(read).await.as_ref().map_err(Clone::clone)

@@ -33,6 +33,10 @@ pub(super) enum Edit {
 }
 
 impl Table {
+    pub(super) fn is_empty(capsules: &Capsules) -> Result<bool> {
+        Ok(kv::first(&capsules.realm().local_view(), LOCKS, LOCKS.as_bytes())?.is_none())
+    }
+
     pub(super) async fn read(capsules: &Arc<Capsules>, read: Freshness) -> Result<Self> {
         let table = capsules.inspect(read, |capsules, view| {
             let (_, now_us) = capsules.realm().grants()?;

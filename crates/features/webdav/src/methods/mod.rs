@@ -2,11 +2,14 @@
 
 mod get;
 mod properties;
+mod propfind;
+mod proppatch;
 mod transfer;
 mod write;
 
 pub(crate) use get::get;
-pub(crate) use properties::{propfind, proppatch};
+pub(crate) use propfind::propfind;
+pub(crate) use proppatch::proppatch;
 pub(crate) use transfer::transfer;
 pub(crate) use write::{delete, lock, mkcol, put};
 

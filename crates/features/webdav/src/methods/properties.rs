@@ -1,132 +1,206 @@
-//! `PROPFIND` and `PROPPATCH`.
+//! The properties of files and folders, as XML.
 
-use super::multistatus;
-use crate::{
-    call::{Call, internal},
-    files::{Entry, FileTime},
-    reply::{self, Answer},
-    snapshot::Snapshot,
-};
-use althing_capsules::{download, need};
-use althing_protocol::Error;
-use axum::{body::Body, response::Response};
-use bytes::Bytes;
-use futures::{StreamExt, TryStreamExt, future::BoxFuture};
-use http::{HeaderValue, StatusCode};
-use tokio::sync::OwnedSemaphorePermit;
-use xml::escape::escape_str_attribute;
+use super::proppatch::{WINDOWS, children};
+use crate::files::Entry;
+use althing_capsules::path;
+use althing_protocol::{Error, Result};
+use dav_server::ls::DavLock;
+use httpdate::HttpDate;
+use std::fmt::{self, Display, Write};
+use xml::escape::escape_str_pcdata;
 use xmltree::Element;
 
-const WINDOWS: &str = "urn:schemas-microsoft-com:";
-const FINITE_DEPTH: &str = r#"<D:error xmlns:D="DAV:"><D:propfind-finite-depth/></D:error>"#;
-/// The library yields each entry separately, which would cost a write each.
-const ENTRIES_AT_ONCE: usize = 32;
+const SUPPORTED_LOCKS: &str = "<D:lockentry><D:lockscope><D:exclusive/></D:lockscope>\
+    <D:locktype><D:write/></D:locktype></D:lockentry><D:lockentry><D:lockscope><D:shared/></D:lockscope>\
+    <D:locktype><D:write/></D:locktype></D:lockentry>";
 
-pub(crate) async fn propfind(
-    mut call: Call,
-    xml: String,
-    free_bytes: BoxFuture<'static, Option<u64>>,
-    permit: OwnedSemaphorePermit,
-) -> Answer<Response> {
-    let entry = call.entry()?.clone();
-    let has_children = match call.head.text("depth") {
-        _ if !entry.is_folder() => false,
-        Some("0") => false,
-        Some("1") | None => true,
-        Some(_) => return Ok(reply::document(StatusCode::FORBIDDEN, FINITE_DEPTH)),
-    };
-    call.head.headers.insert("depth", HeaderValue::from(u16::from(has_children)));
-    let mut snapshot = Snapshot::default().with(&call.head.path.bare, Some(quoted(entry)));
-    if has_children {
-        let children = call.files.children(&call.place.path).await?;
-        snapshot.set_children(children.map_ok(quoted).boxed());
-    }
-    if xml.contains("quota-") {
-        snapshot.free_bytes = free_bytes.await;
-    }
-    let (head, body) = call.ask(&snapshot, xml).await?.into_parts();
-    call.check(head.status)?;
-    let checked = body.ready_chunks(ENTRIES_AT_ONCE).map(move |pieces| {
-        snapshot.check_listing()?;
-        let pieces: Vec<Bytes> = pieces.into_iter().collect::<Result<_, _>>().map_err(internal)?;
-        Ok::<_, Error>(Bytes::from(pieces.concat()))
-    });
-    Ok(Response::from_parts(head, Body::from_stream(download(checked.boxed(), permit))))
+const PROPERTIES: [Property; 13] = [
+    Property::new("D:creationdate", Value::IsoTime),
+    Property::new("D:getcontentlength", Value::Size),
+    Property::new("D:getcontenttype", Value::ContentType),
+    Property::new("D:getetag", Value::Etag),
+    Property::new("D:getlastmodified", Value::HttpTime),
+    Property::new("D:lockdiscovery", Value::Locks),
+    Property::new("D:resourcetype", Value::Kind),
+    Property::new("D:supportedlock", Value::SupportedLocks),
+    Property::new("D:quota-available-bytes", Value::FreeBytes),
+    Property::new("D:quota-used-bytes", Value::UsedBytes),
+    Property::new("Z:Win32CreationTime", Value::HttpTime),
+    Property::new("Z:Win32FileAttributes", Value::Attributes),
+    Property::new("Z:Win32LastModifiedTime", Value::HttpTime),
+];
+
+struct Property {
+    /// `D` is the prefix of WebDAV's namespace, and `Z` that of Windows.
+    tag: &'static str,
+    value: Value,
 }
 
-/// The library quotes an ETag in headers only, but clients compare the two.
-fn quoted(entry: Entry) -> Entry {
-    Entry { etag: entry.etag.map(|etag| format!("\"{etag}\"")), ..entry }
-}
-
-/// What becomes of one property in a `PROPPATCH`.
 #[derive(Clone, Copy, PartialEq)]
-enum Update {
-    Time(FileTime),
-    /// Succeeds without effect, because Windows gives up a copy otherwise.
-    Ignored,
-    Refused,
+enum Value {
+    Attributes,
+    ContentType,
+    Etag,
+    FreeBytes,
+    HttpTime,
+    IsoTime,
+    Kind,
+    Locks,
+    Size,
+    SupportedLocks,
+    UsedBytes,
 }
 
-impl Update {
-    fn of(action: &Element, property: &Element) -> Self {
-        let text = property.get_text().unwrap_or_default();
-        let time = FileTime::from_date(text.trim()).or(FileTime::from_seconds(text.trim()));
-        match (property.namespace.as_deref(), property.name.as_str()) {
-            _ if action.name != "set" => Self::Refused,
-            (Some(WINDOWS), "Win32LastModifiedTime") => time.map_or(Self::Ignored, Self::Time),
-            (Some(WINDOWS), _) => Self::Ignored,
-            (Some("DAV:"), "lastmodified" | "getlastmodified") => {
-                time.map_or(Self::Refused, Self::Time)
+impl Property {
+    const fn new(tag: &'static str, value: Value) -> Self {
+        Self { tag, value }
+    }
+
+    fn is_named_by(&self, element: &Element) -> bool {
+        let prefix = match element.namespace.as_deref() {
+            Some("DAV:") => "D:",
+            Some(WINDOWS) => "Z:",
+            _ => return false,
+        };
+        self.tag.strip_prefix(prefix) == Some(element.name.as_str())
+    }
+
+    fn is_quota(&self) -> bool {
+        matches!(self.value, Value::FreeBytes | Value::UsedBytes)
+    }
+
+    fn is_in_allprop(&self, agent: &str) -> bool {
+        !self.is_quota() && (self.tag.starts_with("D:") || agent.contains("Microsoft"))
+    }
+}
+
+/// The properties that a request asks for.
+pub(super) struct Wanted {
+    properties: Vec<Property>,
+    has_only_names: bool,
+    /// `dav-server` reports that macOS misreads this number without leading zeros.
+    pads_used_bytes: bool,
+    pub(super) free_bytes: Option<u64>,
+}
+
+impl Wanted {
+    pub(super) fn parse(xml: &str, agent: &str) -> Result<Self> {
+        let invalid =
+            || Error::invalid("XML body: expected a propfind with prop, allprop or propname");
+        let xml = if xml.is_empty() { "<propfind xmlns='DAV:'><allprop/></propfind>" } else { xml };
+        let root = Element::parse(xml.as_bytes()).map_err(|_| invalid())?;
+        let [has_list, has_all, has_only_names] =
+            ["prop", "allprop", "propname"].map(|name| root.get_child(name).is_some());
+        let is_propfind = root.name == "propfind" && root.namespace.as_deref() == Some("DAV:");
+        if !(is_propfind && (has_list || has_all || has_only_names)) {
+            return Err(invalid());
+        }
+        let is_wanted = |property: &Property| {
+            has_only_names
+                || (has_all && property.is_in_allprop(agent))
+                || children(&root).flat_map(children).any(|it| property.is_named_by(it))
+        };
+        Ok(Self {
+            properties: PROPERTIES.into_iter().filter(is_wanted).collect(),
+            has_only_names,
+            pads_used_bytes: agent.contains("WebDAVFS"),
+            free_bytes: None,
+        })
+    }
+
+    pub(super) fn has_quota(&self) -> bool {
+        self.properties.iter().any(Property::is_quota)
+    }
+
+    pub(super) fn has_locks(&self) -> bool {
+        self.properties.iter().any(|property| property.value == Value::Locks)
+    }
+
+    /// Appends the `response` element for `entry`.
+    pub(super) fn write(
+        &self,
+        out: &mut String,
+        href: &str,
+        entry: &Entry,
+        locks: &[DavLock],
+    ) -> fmt::Result {
+        out.extend(["<D:response><D:href>", href, "</D:href><D:propstat><D:prop>"]);
+        for property in self.properties.iter().filter(|it| self.exists(it.value, entry)) {
+            out.extend(["<", property.tag, ">"]);
+            if !self.has_only_names {
+                self.write_value(out, property.value, entry, locks)?;
             }
-            _ => Self::Refused,
+            out.extend(["</", property.tag, ">"]);
+        }
+        out.write_str("</D:prop><D:status>HTTP/1.1 200 OK</D:status></D:propstat></D:response>")
+    }
+
+    fn exists(&self, value: Value, entry: &Entry) -> bool {
+        match value {
+            Value::Size => !entry.is_folder(),
+            Value::Etag => entry.etag.is_some(),
+            Value::FreeBytes | Value::UsedBytes => self.free_bytes.is_some(),
+            _ => true,
+        }
+    }
+
+    fn write_value(
+        &self,
+        out: &mut String,
+        value: Value,
+        entry: &Entry,
+        locks: &[DavLock],
+    ) -> fmt::Result {
+        match value {
+            Value::Attributes => write!(out, "{:08x}", windows_attributes(entry)),
+            Value::ContentType if entry.is_folder() => out.write_str("httpd/unix-directory"),
+            Value::ContentType => out.write_str(&escape_str_pcdata(&entry.content_type)),
+            Value::Etag => write!(out, "\"{}\"", entry.etag.as_deref().unwrap_or_default()),
+            Value::FreeBytes => write!(out, "{}", self.free_bytes.unwrap_or_default()),
+            Value::HttpTime => write!(out, "{}", HttpDate::from(entry.modified)),
+            Value::IsoTime => write!(out, "{}", humantime::format_rfc3339_seconds(entry.modified)),
+            Value::Kind if entry.is_folder() => out.write_str("<D:collection/>"),
+            Value::Kind => Ok(()),
+            Value::Locks => locks.iter().try_for_each(|lock| write_lock(out, lock)),
+            Value::SupportedLocks => out.write_str(SUPPORTED_LOCKS),
+            Value::UsedBytes if self.pads_used_bytes => write!(out, "{:014}", entry.size),
+            // A folder's total would count other people's private files.
+            Value::Size | Value::UsedBytes => write!(out, "{}", entry.size),
         }
     }
 }
 
-/// Sets a file's time. The library would report success for that, and discard it.
-pub(crate) async fn proppatch(call: Call, xml: String) -> Answer<Response> {
-    let entry = call.entry()?;
-    call.files.local.context.allow(&need("put", &entry.path)).await?;
-    call.rehearse(call.snapshot(), xml.clone()).await?;
-    let root = Element::parse(xml.as_bytes()).map_err(internal)?;
-    let updates = updates(&root);
-    let is_refused = updates.iter().any(|(_, update)| *update == Update::Refused);
-    let mut time = None;
-    let mut results = String::new();
-    for (property, update) in updates {
-        let status = match update {
-            Update::Refused => StatusCode::FORBIDDEN,
-            _ if is_refused => StatusCode::FAILED_DEPENDENCY,
-            Update::Ignored => StatusCode::OK,
-            Update::Time(new) => {
-                time = Some(new);
-                StatusCode::OK
-            }
-        };
-        let name = &property.name;
-        let namespace = escape_str_attribute(property.namespace.as_deref().unwrap_or_default());
-        results += &format!(
-            "<D:propstat><D:prop><{name} xmlns=\"{namespace}\"/></D:prop>\
-             <D:status>HTTP/1.1 {status}</D:status></D:propstat>"
-        );
-    }
-    if let Some(time) = time.filter(|_| !entry.is_folder()) {
-        call.files.set_time(&call.place, time).await?;
-    }
-    let href = call.head.path.href();
-    Ok(multistatus(&format!("<D:response><D:href>{href}</D:href>{results}</D:response>")))
+fn windows_attributes(entry: &Entry) -> u32 {
+    const HIDDEN: u32 = 0x02;
+    const DIRECTORY: u32 = 0x10;
+    const ARCHIVE: u32 = 0x20;
+    let kind = if entry.is_folder() { DIRECTORY } else { ARCHIVE };
+    if path::name(&entry.path).starts_with('.') { kind | HIDDEN } else { kind }
 }
 
-fn updates(root: &Element) -> Vec<(&Element, Update)> {
-    let mut updates = Vec::new();
-    for action in children(root) {
-        let properties = children(action).flat_map(children);
-        updates.extend(properties.map(|property| (property, Update::of(action, property))));
+fn write_lock(out: &mut String, lock: &DavLock) -> fmt::Result {
+    let scope = if lock.shared { "shared" } else { "exclusive" };
+    let depth = if lock.deep { "infinity" } else { "0" };
+    let seconds = lock.timeout.unwrap_or_default().as_secs();
+    write!(
+        out,
+        "<D:activelock><D:lockscope><D:{scope}/></D:lockscope><D:locktype><D:write/></D:locktype>\
+         <D:depth>{depth}</D:depth><D:timeout>Second-{seconds}</D:timeout>"
+    )?;
+    write_href(out, "locktoken", &lock.token)?;
+    write_href(out, "lockroot", lock.path.with_prefix().as_url_string())?;
+    if let Some(owner) = lock.owner.as_deref() {
+        let href = owner.get_child("href");
+        let text = href.unwrap_or(owner).get_text().unwrap_or_default();
+        let text = escape_str_pcdata(&text);
+        match href {
+            Some(_) => write_href(out, "owner", text)?,
+            None => write!(out, "<D:owner>{text}</D:owner>")?,
+        }
     }
-    updates
+    out.write_str("</D:activelock>")
 }
 
-fn children(element: &Element) -> impl Iterator<Item = &Element> {
-    element.children.iter().filter_map(|node| node.as_element())
+fn write_href(out: &mut String, name: &str, href: impl Display) -> fmt::Result {
+    write!(out, "<D:{name}><D:href>{href}</D:href></D:{name}>")
 }

@@ -2,6 +2,7 @@
 
 use crate::{
     call::Call,
+    edits::Beginning,
     files::{Entry, FileTime},
     locks::Locks,
     reply::{self, Answer, Refusal},
@@ -20,9 +21,9 @@ const MTIME: &str = "x-oc-mtime";
 
 pub(crate) async fn put(mut call: Call, body: Body) -> Answer<Response> {
     check_is_whole_file(&call)?;
+    call.files.check_parent(&call.place).await?;
+    check_conditions_and_locks(&mut call).await?;
     let Call { head, files, place, .. } = &call;
-    files.check_parent(place).await?;
-    call.rehearse(call.snapshot(), String::new()).await?;
     // The declared type is left out, since file managers send the same one for all files.
     let mut attributes = Attributes::default();
     let time = head.text(MTIME).and_then(FileTime::from_seconds);
@@ -33,17 +34,27 @@ pub(crate) async fn put(mut call: Call, body: Body) -> Answer<Response> {
         Some(size) => exactly(size, body),
         None => body,
     };
+    let beginning = Beginning::default();
+    let body = beginning.watch(body);
     let drive = &files.drive;
     let received =
         drive.capsules.receive(&drive.context, &place.path, false, announced, body).await?;
     // Somebody may have locked the file during the upload.
-    call.locks = Locks::new(call.files.local.clone());
-    call.rehearse(call.snapshot(), String::new()).await?;
+    check_conditions_and_locks(&mut call).await?;
     call.files.remember_spelling(&call.place.path, &call.head.path.bare).await?;
     let revision = call.expected_revision();
     let evidence = saves::evidence(&call.head.headers);
-    let put = Put { path: &call.place.path, received: &received, attributes, revision, evidence };
+    let beginning = &beginning.take();
+    let put = Put {
+        path: &call.place.path,
+        received: &received,
+        beginning,
+        attributes,
+        revision,
+        evidence,
+    };
     let etag = call.files.put(put).await.map_err(|it| Refusal::of_write(it, revision.is_some()))?;
+    call.files.editor().note_lock_file(&call.place.path, call.place.entry.is_none());
     let mut response = reply::written(call.place.entry.is_some());
     if let Some(etag) = etag.and_then(|etag| HeaderValue::try_from(format!("\"{etag}\"")).ok()) {
         response.headers_mut().insert(header::ETAG, etag);
@@ -52,6 +63,16 @@ pub(crate) async fn put(mut call: Call, body: Body) -> Answer<Response> {
         response.headers_mut().insert(MTIME, HeaderValue::from_static("accepted"));
     }
     Ok(response)
+}
+
+/// Most puts meet neither, and need no rehearsal.
+async fn check_conditions_and_locks(call: &mut Call) -> Answer<()> {
+    let has_conditions = call.head.is_conditional() || call.head.headers.contains_key("if");
+    if !has_conditions && call.locks.are_absent()? {
+        return Ok(());
+    }
+    call.locks = Locks::new(call.files.local.clone());
+    call.rehearse(call.snapshot(), String::new()).await
 }
 
 fn check_is_whole_file(call: &Call) -> Answer<()> {
@@ -129,15 +150,21 @@ pub(crate) async fn delete(call: Call) -> Answer<Response> {
 
 /// Takes, refreshes or releases a lock.
 pub(crate) async fn lock(call: Call, xml: String) -> Answer<Response> {
+    // A refresh has no body.
+    let is_new = !xml.is_empty();
     let (head, body) = call.ask(&call.snapshot(), xml).await?.into_parts();
     call.check(head.status)?;
+    let token = head.headers.get("lock-token").and_then(|token| token.to_str().ok());
+    let token = token.unwrap_or_default().trim_matches(['<', '>']);
     if head.status == StatusCode::CREATED
         && let Err(error) = reserve(&call).await
     {
-        let token = head.headers.get("lock-token").and_then(|token| token.to_str().ok());
-        let token = token.unwrap_or_default().trim_matches(['<', '>']);
         _ = call.locks.unlock(&call.dav_path()?, token).await;
         return Err(error.into());
+    }
+    if is_new {
+        let is_from_office = saves::is_from_office(&call.head.headers);
+        call.files.editor().note_lock(&call.place.path, token, is_from_office);
     }
     Ok(Response::from_parts(head, axum::body::Body::new(body)))
 }
@@ -148,6 +175,15 @@ async fn reserve(call: &Call) -> Result<()> {
     call.files.check_parent(&call.place).await?;
     let received = call.files.receive_empty(path).await?;
     let attributes = Attributes::default();
-    let put = Put { path, received: &received, attributes, revision: Some(0), evidence: None };
-    call.files.put(put).await.map(drop)
+    let put = Put {
+        path,
+        received: &received,
+        beginning: &[],
+        attributes,
+        revision: Some(0),
+        evidence: None,
+    };
+    call.files.put(put).await?;
+    call.files.editor().note_lock_file(path, true);
+    Ok(())
 }

@@ -80,7 +80,10 @@ async fn create(
         )));
     }
 
-    let present = replaced.and_then(|it| it.device.folder.as_deref());
+    let phones = passwords.capsules.known_phones(context.caller.key).await?;
+    let known = phones.get(&input.device).map(|folder| folder.trim_end_matches('/'));
+    let present = replaced.and_then(|it| it.device.folder.as_deref()).or(known);
+    check_same_phone(&input, present.is_some())?;
     let folder = if input.camera || present.is_some() {
         let setup = Setup { passwords: &passwords, context: &context, person: &person };
         Some(setup.run(&input, present).await?)
@@ -98,8 +101,9 @@ async fn create(
     };
     let password = passwords.store.add(change, device, &person.key).await?;
     if let Some(folder) = &folder {
-        // Only now, or the old password could still add names.
-        let started = start_afresh(&passwords, &context, &input.device, folder).await;
+        // Only now, or the old password could resume a paused backup.
+        let started =
+            passwords.capsules.expect_phone(&context, &input.device, FolderPath::new(folder)).await;
         started
             .map_err(|error| error.at("the phone has no usable password, so set it up again"))?;
     }
@@ -114,15 +118,20 @@ async fn create(
     })
 }
 
-/// The name may now mean another phone, whose app would take the old one's `IMG_0001.JPG` for its own.
-async fn start_afresh(
-    passwords: &Passwords,
-    context: &Context,
-    device: &str,
-    folder: &str,
-) -> Result<()> {
-    passwords.capsules.forget_camera_client(context.caller.key, device).await?;
-    passwords.capsules.expect_phone(context, device, FolderPath::new(folder)).await
+/// A name keeps its listing, in which another phone would take the old one's `IMG_0001.JPG` for its own.
+fn check_same_phone(input: &PasswordCreateInput, is_known: bool) -> Result<()> {
+    let device = &input.device;
+    match (is_known, input.same_phone) {
+        (true, false) => Err(Error::conflict(format!(
+            "you have set up a phone as {device} before, and another one would skip photos under that name; choose \
+             another name, or add --same-phone if it is the same phone and has not been reset"
+        ))),
+        (false, true) => Err(Error::not_found(format!(
+            "the house has no record of your phone {device}; check the name, or leave out --same-phone and make a \
+             new connection in the app"
+        ))),
+        _ => Ok(()),
+    }
 }
 
 /// Prefers the realm's address, which outlives this machine.
@@ -150,7 +159,8 @@ async fn list(passwords: Arc<Passwords>, context: Context, _: Nothing) -> Result
         }
     }
     listed.sort_by(|a, b| (&a.person, &a.device).cmp(&(&b.person, &b.device)));
-    Ok(PasswordList { passwords: listed })
+    let phones = passwords.capsules.known_phones(context.caller.key).await?;
+    Ok(PasswordList { passwords: listed, known_phones: phones.into_keys().collect() })
 }
 
 async fn revoke(
@@ -179,9 +189,8 @@ async fn revoke(
     };
     passwords.store.commit(snapshot.removing(&revoked)).await?;
     for password in &revoked {
-        let forgotten =
-            passwords.capsules.forget_camera_client(password.holder, &input.device).await;
-        forgotten
+        let ended = passwords.capsules.revoke_phone(password.holder, &input.device).await;
+        ended
             .map_err(|error| error.at("the password is revoked, but its phone is still listed"))?;
     }
     Ok(PasswordRevoked { person: first.device.person.clone(), device: first.device.name.clone() })

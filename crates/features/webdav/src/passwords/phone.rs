@@ -6,7 +6,10 @@
 use super::Passwords;
 use super::people::{Person, may};
 use crate::api::PasswordCreateInput;
-use althing_capsules::{Capsules, FilePath, FolderPath, need, path::check_is_free};
+use althing_capsules::{
+    Capsules, FilePath, FolderPath, need,
+    path::{check_is_free, composed},
+};
 use althing_operations::{Context, Freshness, text::shell_word};
 use althing_protocol::{Error, Result, SYS, grant::NOBODY, is_prefix, sys, v1::Grant};
 use althing_realm::{GrantTable, View, access::is_private, kv};
@@ -21,7 +24,7 @@ pub(super) struct Setup<'a> {
 }
 
 impl Setup<'_> {
-    /// Returns the folder, without a slash at the end. The device's `present` folder stays, unless another is named.
+    /// Returns the folder, without a slash at the end. The device's `present` folder stays, since its listing is there.
     pub(super) async fn run(
         &self,
         input: &PasswordCreateInput,
@@ -47,8 +50,14 @@ impl Setup<'_> {
         };
         let capsules = &self.passwords.capsules;
         let folder = capsules.resolve(self.context, &folder).await?;
+        if let Some(present) = present.filter(|present| composed(present) != composed(&folder)) {
+            return Err(Error::conflict(format!(
+                "the phone {} keeps its folder {present}; to send elsewhere, set it up under another name",
+                input.device
+            )));
+        }
         self.check_rights(&folder)?;
-        if input.shared || present == Some(folder.as_str()) {
+        if input.shared || present.is_some() {
             return Ok(folder);
         }
         let (grants, now_us) = capsules.realm().grants()?;

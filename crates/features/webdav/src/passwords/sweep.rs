@@ -33,7 +33,7 @@ async fn sweep(passwords: &Passwords) -> Result<()> {
         return Ok(());
     }
     for password in &ended {
-        passwords.capsules.forget_camera_client(password.holder, &password.device.name).await?;
+        passwords.capsules.forget_phone(password.holder, &password.device.name).await?;
     }
     passwords.store.commit(snapshot.removing(&ended)).await
 }

@@ -5,7 +5,7 @@ mod conditions;
 mod path;
 
 pub use path::{ROOT, split_url};
-pub(crate) use path::{UrlPath, parent_of};
+pub(crate) use path::{UrlPath, encoded, parent_of};
 
 use althing_protocol::{Error, Result};
 use http::{HeaderMap, Method, header, request::Parts};

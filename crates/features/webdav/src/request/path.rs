@@ -2,7 +2,9 @@
 
 use althing_capsules::FilePath;
 use althing_protocol::{Error, Result};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use percent_encoding::{
+    AsciiSet, NON_ALPHANUMERIC, PercentEncode, percent_decode_str, utf8_percent_encode,
+};
 
 /// The URL path under which the node serves WebDAV.
 pub const ROOT: &str = "/dav";
@@ -22,6 +24,11 @@ pub fn split_url(url: &str) -> (Option<&str>, &str) {
 /// Returns the folder around `path`. Neither has a trailing slash.
 pub(crate) fn parent_of(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(parent, _)| parent)
+}
+
+/// Percent-encodes a path or a name. The result is safe in XML too.
+pub(crate) fn encoded(path: &str) -> PercentEncode<'_> {
+    utf8_percent_encode(path, ESCAPED)
 }
 
 /// A path as the client spelled it. A URL does not reliably say whether it means a file or a folder.
@@ -58,6 +65,6 @@ impl UrlPath {
 
     pub(crate) fn href(&self) -> String {
         let slash = if self.has_slash { "/" } else { "" };
-        format!("{ROOT}{}{slash}", utf8_percent_encode(&self.bare, ESCAPED))
+        format!("{ROOT}{}{slash}", encoded(&self.bare))
     }
 }

@@ -2,9 +2,10 @@
 
 use super::{
     folders::{Camera, Memory},
+    phones::PhoneState,
     sealed,
 };
-use crate::{Capsules, Change, FolderPath, access::may, path::RESERVED};
+use crate::{Capsules, Change, access::may, path::RESERVED};
 use althing_context::{Problem, records::Record};
 use althing_operations::{Context, text::shell_word};
 use althing_protocol::{PublicKey, Result, TOKEN_ROLE};
@@ -38,6 +39,10 @@ impl SyncClient {
         Identity::of(self.caller.key, self.device.as_deref())
     }
 
+    pub(super) fn is_phone(&self) -> bool {
+        self.device.is_some()
+    }
+
     fn name(&self) -> String {
         let caller = self.caller.name.strip_prefix(TOKEN_ROLE).unwrap_or(&self.caller.name);
         self.device.as_ref().map_or_else(|| caller.into(), |device| format!("{caller}/{device}"))
@@ -52,11 +57,11 @@ impl Deref for SyncClient {
     }
 }
 
-/// Identifies a sync client. A new password for the same device keeps it.
+/// An S3 key, or a person's key and the name of their phone.
 pub(super) struct Identity(String);
 
 impl Identity {
-    fn of(key: PublicKey, device: Option<&str>) -> Self {
+    pub(super) fn of(key: PublicKey, device: Option<&str>) -> Self {
         Self(format!("{key} {}", device.unwrap_or_default()))
     }
 }
@@ -88,7 +93,7 @@ impl Record for CameraClient {
 
 impl CameraClient {
     /// Everybody sees the same problems, so this names neither a file nor the folder.
-    fn problem(&self, id: &str, now_us: u64) -> Option<Problem> {
+    fn problem(&self, id: &str, state: Option<PhoneState>, now_us: u64) -> Option<Problem> {
         if self.dismissed {
             return None;
         }
@@ -96,7 +101,14 @@ impl CameraClient {
         let days = silent_us / (24 * HOUR_US);
         let id = PROBLEMS.replace('*', id);
         let open_app = "Open its backup app while it is at home. If the phone is away or no longer used, dismiss this.";
-        let problem = if !self.has_connected && silent_us >= GRACE_US {
+        let problem = if state == Some(PhoneState::Halted) {
+            Problem::new(
+                id,
+                format!("The backup of the phone {} is paused", self.device),
+                "The house was restored, and may lack its latest photos. An app that syncs both ways would delete them.",
+                "Set the app to upload only. Then set the phone up again under its name, as the same phone.",
+            )
+        } else if !self.has_connected && silent_us >= GRACE_US {
             let title = format!("The phone {} has never connected", self.device);
             Problem::new(id, title, "It was set up, but its photos have no backup here.", open_app)
                 .since(self.seen_us)
@@ -145,7 +157,22 @@ impl Memory<'_> {
         sealed::get(self.view, &self.keys, &self.client_key(camera, client))
     }
 
-    /// The clients of `camera`, each with its id, except those whose token has ended.
+    /// The camera folder that has the client's receipt for `path`. One that is added inside it later does not take
+    /// over, or the client's listing would shrink.
+    pub(super) fn home(&self, client: &SyncClient, path: &str) -> Result<Option<&Camera>> {
+        let around: Vec<_> =
+            self.cameras.folders.iter().rev().filter(|it| it.contains(path)).collect();
+        if around.len() > 1 {
+            for &camera in &around {
+                if kv::revision(self.view, &self.client_key(camera, &client.identity()))? > 0 {
+                    return Ok(Some(camera));
+                }
+            }
+        }
+        Ok(around.first().copied())
+    }
+
+    /// The clients of `camera`, each with its id, except those whose token or password has ended.
     pub(super) fn clients(&self, camera: &Camera) -> Result<Vec<(String, CameraClient)>> {
         let prefix = camera.clients_prefix();
         let (grants, now_us) = self.capsules.realm.grants()?;
@@ -155,6 +182,9 @@ impl Memory<'_> {
         };
         let mut clients = Vec::new();
         for (id, stored) in kv::below(self.view, &prefix)? {
+            if self.phone_state(camera, &id)? == Some(PhoneState::Revoked) {
+                continue;
+            }
             let key = format!("{prefix}{id}");
             let client = sealed::open::<CameraClient>(&self.keys, key.as_bytes(), &stored.value)?;
             clients.extend(client.filter(lasts).map(|client| (id, client)));
@@ -166,7 +196,7 @@ impl Memory<'_> {
         self.check_in_with(camera, client, |_| ())
     }
 
-    fn check_in_with(
+    pub(super) fn check_in_with(
         &self,
         camera: &Camera,
         client: &SyncClient,
@@ -193,7 +223,7 @@ impl Memory<'_> {
 
     /// Builds the change that notes a successful upload to `path`.
     pub(super) fn end_failure(&self, client: &SyncClient, path: &str) -> Result<Change> {
-        match self.cameras.of(path) {
+        match self.home(client, path)? {
             Some(camera) if self.is_failing(camera, client)? => {
                 self.check_in_with(camera, client, |it| it.failing_since_us = None)
             }
@@ -203,24 +233,6 @@ impl Memory<'_> {
 }
 
 impl Capsules {
-    /// Notes that the caller has set up the phone `device`, so that it is a problem if that never connects.
-    pub async fn expect_phone(
-        self: &Arc<Self>,
-        context: &Context,
-        device: &str,
-        folder: FolderPath,
-    ) -> Result<()> {
-        let client = SyncClient::new(context, Some(device));
-        let change =
-            self.recall(Freshness::Linearizable, move |memory| match memory.cameras.of(&folder) {
-                Some(camera) if memory.client(camera, &client.identity())?.is_none() => {
-                    memory.check_in_with(camera, &client, |it| it.has_connected = false)
-                }
-                _ => Ok(Change::default()),
-            });
-        self.commit_as_node(change.await?).await
-    }
-
     /// Notes that a sync client's upload to `path` has failed. Does nothing outside camera folders.
     pub async fn note_failed_upload(self: &Arc<Self>, client: &SyncClient, path: &str) {
         if !self.is_in_camera_folder(path).unwrap_or(false) {
@@ -229,7 +241,7 @@ impl Capsules {
         let client = client.clone();
         let path = path.to_owned();
         let change = self.recall(Freshness::Local, move |memory| {
-            let Some(camera) = memory.cameras.of(&path) else { return Ok(Change::default()) };
+            let Some(camera) = memory.home(&client, &path)? else { return Ok(Change::default()) };
             let is_news = match memory.client(camera, &client.identity())? {
                 Some(known) => known.failing_since_us.is_none(),
                 None => may(&client, "put", &path),
@@ -246,31 +258,16 @@ impl Capsules {
         }
     }
 
-    /// Notes that the caller, a phone, has connected. That makes it a sync client of the camera folder `folder`.
-    pub async fn check_in_phone(self: &Arc<Self>, client: &SyncClient, folder: &str) {
-        self.write_check_ins(client, folder, true).await;
-    }
-
     /// Renews the caller's check-ins in the camera folders that `prefix` reaches.
     pub(super) async fn renew_check_in(self: &Arc<Self>, client: &SyncClient, prefix: &str) {
-        self.write_check_ins(client, prefix, false).await;
-    }
-
-    async fn write_check_ins(self: &Arc<Self>, client: &SyncClient, prefix: &str, enrols: bool) {
         let client = client.clone();
         let prefix = prefix.to_owned();
         let change = self.recall(Freshness::Local, move |memory| {
-            let own = memory.cameras.of(&prefix).filter(|_| enrols);
             let mut change = Change::default();
             for camera in memory.cameras.folders.iter().filter(|it| it.overlaps(&prefix)) {
-                let is_due = match memory.client(camera, &client.identity())? {
-                    Some(it) => {
-                        it.dismissed
-                            || !it.has_connected
-                            || now_us().abs_diff(it.seen_us) > RENEWAL_US
-                    }
-                    None => own.is_some_and(|own| own.id == camera.id),
-                };
+                let is_due = memory.client(camera, &client.identity())?.is_some_and(|it| {
+                    it.dismissed || !it.has_connected || now_us().abs_diff(it.seen_us) > RENEWAL_US
+                });
                 if is_due {
                     change = change.and(memory.check_in(camera, &client)?);
                 }
@@ -282,26 +279,6 @@ impl Capsules {
         if let Err(error) = written.await {
             tracing::debug!(%error, "a phone's check-in was not recorded");
         }
-    }
-
-    /// Forgets a phone whose password has ended. The folders still remember what it sent.
-    pub async fn forget_camera_client(
-        self: &Arc<Self>,
-        person: PublicKey,
-        device: &str,
-    ) -> Result<()> {
-        let client = Identity::of(person, Some(device));
-        if !self.has_cameras(Freshness::Linearizable).await? {
-            return Ok(());
-        }
-        let prefixes = self.recall(Freshness::Local, move |memory| {
-            let of = |it| [memory.client_key(it, &client), memory.names_prefix(it, &client)];
-            Ok(memory.cameras.folders.iter().flat_map(of).collect::<Vec<_>>())
-        });
-        for prefix in prefixes.await? {
-            self.delete_records(&prefix).await?;
-        }
-        Ok(())
     }
 
     /// Dismisses `device` in the folders that the caller may write, or in all for an owner. Returns whether it exists.
@@ -344,8 +321,9 @@ impl Capsules {
         let Ok(Some(keys)) = self.keyring.get(view) else { return Ok(problems) };
         let memory = Memory { capsules: self, view, keys, cameras: self.cameras(view)? };
         for camera in &memory.cameras.folders {
-            let clients = memory.clients(camera)?;
-            problems.extend(clients.iter().filter_map(|(id, client)| client.problem(id, now_us)));
+            for (id, client) in memory.clients(camera)? {
+                problems.extend(client.problem(&id, memory.phone_state(camera, &id)?, now_us));
+            }
         }
         Ok(problems)
     }

@@ -208,6 +208,10 @@ impl Arrival {
             let receipt = NameReceipt { size: self.sent_bytes, ..NameReceipt::of(&self.record) };
             let name = Name { spelled: spelled.clone(), ..Name::new(wanted, Some(receipt)) };
             receipts = receipts.and(memory.name_receipt(&client, name, &verdict)?);
+            // A copy on purpose is tidying, and no backup.
+            if !self.delivery.again {
+                receipts = receipts.and(memory.claim_directory(&client, wanted)?);
+            }
             if self.sent_bytes > 0 {
                 receipts = receipts.and(memory.end_failure(&client, wanted)?);
             }

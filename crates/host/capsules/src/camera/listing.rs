@@ -7,7 +7,7 @@ use super::{
     sealed,
 };
 use crate::{Capsule, Capsules, Selection};
-use althing_protocol::Result;
+use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, access::ReadCheck, kv};
 use futures::FutureExt;
 use parking_lot::Mutex;
@@ -19,7 +19,7 @@ use std::{
 
 /// Maximum clients whose names a node keeps in memory. The cache is cleared when full.
 const CACHED_CLIENTS_MAX: usize = 16;
-/// Memory for one client's names. Further ones are not listed, so the client sends them again, and they are left out.
+/// Memory for one client's names. Beyond it, a phone is refused. An S3 key sends the rest again, to be left out.
 const CACHED_BYTES_MAX: usize = 64 << 20;
 /// The memory that a name takes beyond its text.
 const NAME_OVERHEAD_BYTES: usize = 48;
@@ -153,6 +153,11 @@ impl Memory<'_> {
         let mut items = Vec::new();
         let Some(sorted) = self.sorted_names(camera, client)? else { return Ok(items) };
         let sorted = sorted.lock();
+        if client.is_phone() && sorted.bytes >= CACHED_BYTES_MAX {
+            return Err(Error::denied(
+                "this phone has sent more files than can be listed; set it up under another name",
+            ));
+        }
         let check = ReadCheck::of_list(&self.capsules.realm, client, selection.prefix.as_str())?;
         let after = selection.after.as_deref().unwrap_or_default();
         let mut start = after.max(&selection.prefix).to_owned();
@@ -162,7 +167,9 @@ impl Memory<'_> {
         {
             start = format!("{shown}\0");
             let Some(name) = self.name(client, shown)? else { continue };
-            if name.shown() != shown || check.present(&name.path).is_none() {
+            // A phone's listing must not shrink, and its receipts tell it only what it has sent.
+            let is_shown = client.is_phone() || check.present(&name.path).is_some();
+            if name.shown() != shown || !is_shown {
                 continue;
             }
             let (path, overlay) = match (selection.folder(shown), name.receipt) {

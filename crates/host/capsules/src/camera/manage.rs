@@ -66,7 +66,7 @@ impl Capsules {
     /// Makes `folder` an ordinary folder, and deletes its receipts. Checks no grants.
     ///
     /// # Errors
-    /// `not-found` if it is no camera folder.
+    /// `not-found` if it is no camera folder; `conflict` while a phone sends to it.
     pub async fn remove_camera_folder(self: &Arc<Self>, folder: &FolderPath) -> Result<()> {
         let folder = folder.clone();
         let removed = self.edit_cameras(move |memory, folders| {
@@ -75,6 +75,7 @@ impl Capsules {
                 .iter()
                 .position(|camera| camera.id == id)
                 .ok_or_else(|| no_camera_folder(&folder))?;
+            memory.check_has_no_phones(&folders[at])?;
             Ok(folders.remove(at))
         });
         let base = removed.await?.base();

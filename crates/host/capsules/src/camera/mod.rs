@@ -6,7 +6,8 @@
 //!   names      receipts by name, for one sync client      sync       that client's stats, renames and deletes
 //!   clients    check-ins, and phones that went silent     listing    its listings
 //!   losses     photos that must be sent again             copies     its moves, made of a copy and a delete
-//!   adopt      what a new camera folder remembers
+//!   adopt      what a new camera folder remembers         phones     sets up, admits and revokes a phone
+//!   senders    gives an S3 key a directory of its own
 //! ```
 //!
 //! `docs/internals/capsules.md` explains the design.
@@ -21,7 +22,9 @@ mod listing;
 mod losses;
 mod manage;
 mod names;
+mod phones;
 mod sealed;
+mod senders;
 mod sync;
 
 pub(crate) use clients::PROBLEMS;

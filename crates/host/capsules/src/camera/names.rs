@@ -111,20 +111,20 @@ impl Memory<'_> {
     }
 
     pub(super) fn name(&self, client: &SyncClient, path: &str) -> Result<Option<Name>> {
-        let Some(camera) = self.cameras.of(path) else { return Ok(None) };
+        let Some(camera) = self.home(client, path)? else { return Ok(None) };
         sealed::get(self.view, &self.keys, &self.name_key(camera, client, path))
     }
 
     /// Also checks the client in. Listings rely on that to notice the new name.
     pub(super) fn write_name(&self, client: &SyncClient, name: &Name) -> Result<Change> {
-        let Some(camera) = self.cameras.of(&name.path) else { return Ok(Change::default()) };
+        let Some(camera) = self.home(client, &name.path)? else { return Ok(Change::default()) };
         let written = sealed::put(&self.keys, &self.name_key(camera, client, &name.path), name)?;
         Ok(written.and(self.check_in(camera, client)?))
     }
 
     /// Builds the change after which the client sees whatever really is at `path`.
     pub(super) fn forget_name(&self, client: &SyncClient, path: &str) -> Result<Change> {
-        match self.cameras.of(path).map(|camera| self.name_key(camera, client, path)) {
+        match self.home(client, path)?.map(|camera| self.name_key(camera, client, path)) {
             Some(key) if kv::revision(self.view, &key)? > 0 => Ok(Change::default().delete(&key)),
             _ => Ok(Change::default()),
         }

@@ -216,7 +216,7 @@ impl Memory<'_> {
             return Ok(Deletion { removed, receipts: self.forget_name(client, path)? });
         };
         // Nobody knows who sent a file that is older than the camera folder.
-        if let Some(camera) = self.cameras.of(path)
+        if let Some(camera) = self.home(client, path)?
             && kept.revision > camera.since
             && self.client(camera, &client.identity())?.is_none()
         {
@@ -255,6 +255,7 @@ impl Memory<'_> {
         {
             let receipts = self
                 .forget_name(client, from)?
+                .and(self.claim_directory(client, to)?)
                 .and(self.content_receipt(to, &file.record, &verdict)?)
                 .and(self.name_receipt(client, Name::new(to, Some(receipt)), &verdict)?);
             return Ok(Renaming { verdict: Some(verdict), receipts });

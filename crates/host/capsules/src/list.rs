@@ -1,12 +1,14 @@
 //! Paginated listings of capsules and folders.
 
 use crate::{
-    Capsules, Found,
+    Capsules, Found, Rule,
     access::need,
     attached,
+    keys::Keys,
     limits::PAGE_ITEMS_MAX,
     mount::{self, Mounted},
     path::{self, RESERVED},
+    record::Record,
     share::{BROWSE, Rights},
 };
 use althing_operations::Context;
@@ -14,6 +16,7 @@ use althing_protocol::{Result, limits::within};
 use althing_realm::{
     Freshness, View,
     access::{ReadCheck, Visible},
+    kv,
 };
 use std::sync::Arc;
 
@@ -57,6 +60,39 @@ pub struct Listing {
     pub folders: Visible<String>,
     /// The `after` value for the next page, if there is one.
     pub next: Option<String>,
+}
+
+/// What all files below a folder have in common, which saves several lookups for each.
+struct UniformFolder {
+    keys: Arc<Keys>,
+    rule: Rule,
+}
+
+impl UniformFolder {
+    /// Returns `None` unless `prefix` is a folder outside the mounts, with no policy below it. Blocks.
+    fn of(capsules: &Capsules, view: &View, prefix: &str) -> Result<Option<Self>> {
+        let policies = Rule::key(prefix);
+        if prefix == "/"
+            || !prefix.ends_with('/')
+            || attached::split(prefix).is_some()
+            || mount::is_mounted(view, prefix)?
+            || kv::first(view, &policies, policies.as_bytes())?.is_some()
+        {
+            return Ok(None);
+        }
+        // The lookup of a single file reports these errors, if they concern it.
+        let keys = capsules.keyring.get(view).ok().flatten();
+        Ok(keys.zip(Rule::nearest(view, prefix).ok()).map(|(keys, rule)| Self { keys, rule }))
+    }
+
+    fn find(&self, view: &View, path: &str) -> Result<Option<Found>> {
+        let Some(stored) = kv::get(view, path)? else { return Ok(None) };
+        let Some(record) = Record::open(&self.keys, path.as_bytes(), &stored.value)? else {
+            return Ok(None);
+        };
+        let rule = if path::has_policy(path) { self.rule.clone() } else { Rule::default() };
+        Found::new(view, Arc::clone(&self.keys), path, record, stored.modify, rule).map(Some)
+    }
 }
 
 impl Capsules {
@@ -130,7 +166,9 @@ impl Capsules {
         let rights = Rights::of(&self.realm, context)?;
         let after = selection.after.as_deref().unwrap_or_default();
         let mut start = after.max(&selection.prefix).to_owned();
-        let mut next_ordinary = || self.next_ordinary(view, selection, &mut start, has_catalog);
+        let uniform = UniformFolder::of(self, view, &selection.prefix)?;
+        let mut next_ordinary =
+            || self.next_ordinary(view, selection, &mut start, has_catalog, uniform.as_ref());
         let mut mounted = Mounted::new(&self.records, view, selection)?;
         let mut ordinary = next_ordinary()?;
         let mut listing = Listing::default();
@@ -161,9 +199,10 @@ impl Capsules {
             {
                 return Ok(Listing { next: last, ..listing });
             }
-            let open = || match &from_mount {
-                Some((mount, it)) => self.records.open_in(view, mount, it),
-                None => self.find(view, &path),
+            let open = || match (&from_mount, &uniform) {
+                (Some((mount, it)), _) => self.records.open_in(view, mount, it),
+                (None, Some(uniform)) => uniform.find(view, &path),
+                (None, None) => self.find(view, &path),
             };
             if let Some(folder) = folder {
                 listing.folders.push(clearance, folder.to_owned());
@@ -182,6 +221,7 @@ impl Capsules {
         selection: &Selection,
         start: &mut String,
         has_catalog: bool,
+        uniform: Option<&UniformFolder>,
     ) -> Result<Option<String>> {
         loop {
             let next = match has_catalog {
@@ -201,7 +241,7 @@ impl Capsules {
             *start = behind.unwrap_or_default().max(path.to_string()) + "\0";
             let is_hidden = path::is_reserved(&path) && !selection.prefix.starts_with(RESERVED);
             // A mount shadows existing keys under its path.
-            if !is_hidden && !mount::is_mounted(view, &path)? {
+            if !is_hidden && (uniform.is_some() || !mount::is_mounted(view, &path)?) {
                 return Ok(Some(path.to_string()));
             }
         }

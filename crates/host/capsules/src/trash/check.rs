@@ -22,6 +22,8 @@ pub(crate) struct VersionCheck {
     grants: ReadCheck,
     records: Arc<Records>,
     is_owner: bool,
+    /// The file or folder that the request names.
+    path: String,
     /// Cached per capsule, since one may have thousands of copies.
     copies: Mutex<HashMap<Uuid, Copies>>,
 }
@@ -49,6 +51,7 @@ impl Trash {
             grants: grants.with_past(realm).await?,
             records: Arc::clone(&self.records),
             is_owner: may(context, "put", RESERVED),
+            path: path.to_owned(),
             copies: Mutex::default(),
         })
     }
@@ -57,7 +60,14 @@ impl Trash {
 impl VersionCheck {
     /// Authorises access to a version in the trash or in a path's history.
     pub(super) fn clear(&self, version: &Version) -> Option<Clearance> {
-        self.clear_path(version).filter(|_| !self.has_become_private(version))
+        self.clear_path(version)
+            .filter(|_| self.is_rescue(version) || !self.has_become_private(version))
+    }
+
+    /// Whether an owner asks for a hidden draft by its path. Otherwise, any user could take a file from everybody by
+    /// overwriting it and hiding the result. A request for a folder does not count, so it reveals no draft by accident.
+    fn is_rescue(&self, version: &Version) -> bool {
+        self.is_owner && version.is_draft && *version.path == *self.path
     }
 
     /// Authorises access to a version in a snapshot. Owners also see files since made private, or any user could empty

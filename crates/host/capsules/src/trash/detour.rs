@@ -4,10 +4,10 @@
 //! each of them must record where the file went.
 
 use super::{Fate, Position, Trash, file_of, record};
-use crate::{Change, keys::Keys, maintenance::Place, record::Record, saves::SAVE_US_MAX};
+use crate::{Change, keys::Keys, maintenance::Place, record::Record};
 use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, View, access::is_private, blocking_with};
-use std::{cmp::Reverse, collections::HashSet, iter, sync::Arc};
+use std::{cmp::Reverse, collections::HashSet, sync::Arc};
 use uuid::Uuid;
 
 /// A file that has reached a private path.
@@ -104,29 +104,7 @@ impl Trash {
     ) -> Result<Change> {
         let mut positions = self.unhidden(&hiding.ids)?;
         positions.retain(|position| *position < hiding.until);
-        hide_versions(change, view, keys, positions, &hiding.path)
-    }
-
-    /// The still visible versions that led up to `file`, which left `path` at `position`. They end at a deletion,
-    /// because what came before was another file. Editors also save by deleting, which the times give away.
-    pub(super) fn drafts(&self, file: &Record, path: &str, position: Position) -> Vec<Position> {
-        let older = |position| self.records.index().trash.after(path.into(), position);
-        let versions = iter::successors(older(position), |last| older(last.position));
-        let mut drafts = Vec::new();
-        let mut next_id = file.details.id;
-        let mut next_written_us = file.details.modified_us;
-        for version in versions.take_while(|it| *it.path == *path).filter(|it| !it.is_marker) {
-            let goes_on =
-                version.id == next_id || version.dropped_us.abs_diff(next_written_us) < SAVE_US_MAX;
-            match version.fate {
-                None if !goes_on => break,
-                None | Some(Fate::Overwritten) => drafts.push(version.position),
-                Some(Fate::MovedTo(_)) => {}
-            }
-            next_id = version.id;
-            next_written_us = version.modified_us;
-        }
-        drafts
+        hide_versions(change, view, keys, positions, &hiding.path, Reason::Moved)
     }
 
     /// The deleted versions of these capsules that name no private path yet.
@@ -147,6 +125,15 @@ impl Trash {
     }
 }
 
+/// Why a version is hidden.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Reason {
+    /// Its own content went to the private path.
+    Moved,
+    /// A later version went there.
+    Draft,
+}
+
 /// Records in the versions at `positions` that their file went to `path`, until `change` is full. Blocks.
 pub(super) fn hide_versions(
     mut change: Change,
@@ -154,6 +141,7 @@ pub(super) fn hide_versions(
     keys: &Keys,
     positions: Vec<Position>,
     path: &str,
+    reason: Reason,
 ) -> Result<Change> {
     for position in positions {
         if change.is_full() {
@@ -167,6 +155,7 @@ pub(super) fn hide_versions(
             continue;
         }
         origin.fate = fate;
+        origin.is_draft = reason == Reason::Draft;
         change = change.and(position.rewrite(view, keys, &record)?);
     }
     Ok(change)

@@ -25,7 +25,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use uuid::Uuid;
 
 /// Maximum copies of a deleted capsule to search for a private one. The per-request access check covers the rest.
-const COPIES_SEARCHED_MAX: usize = 256;
+pub(super) const COPIES_SEARCHED_MAX: usize = 256;
 
 /// Describes how a log entry deleted, moved or replaced a file.
 struct Loss {
@@ -224,6 +224,10 @@ impl<'a> Entry<'a> {
             is_marker: false,
             attached,
             fate: self.fate(path, &content, &loss)?,
+            replaced_by: replacement
+                .filter(|_| !is_sidecar && !loss.is_moved)
+                .map(|new| new.details.id),
+            is_draft: false,
         });
         Ok(Some(record))
     }

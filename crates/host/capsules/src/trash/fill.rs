@@ -5,7 +5,7 @@
 
 use super::{
     Position, Snapshots, Trash, VERSIONS,
-    detour::{Hiding, hide_versions},
+    detour::{Hiding, Reason, hide_versions},
     entry::Entry,
     private_drops::PrivateDrops,
 };
@@ -125,6 +125,7 @@ impl Trash {
         // The catalog lacks this batch's versions, so only the next batch can hide them.
         let mut unlisted = HashSet::new();
         let mut unlisted_paths = HashSet::new();
+        let mut has_unlisted_overwrite = false;
         'batch: while !change.is_full()
             && let Some((index, dropped)) = pending_from(next.index)?
         {
@@ -142,11 +143,11 @@ impl Trash {
                         }
                     }
                     if let Some(to) = entry.hidden_at(&record)? {
-                        if unlisted_paths.contains(&old.path) {
+                        if has_unlisted_overwrite || unlisted_paths.contains(&old.path) {
                             break 'batch;
                         }
-                        let drafts = self.drafts(&record, &old.path, next);
-                        change = hide_versions(change, view, &keys, drafts, &to)?;
+                        let drafts = self.drafts(&record, &old.path, next)?;
+                        change = hide_versions(change, view, &keys, drafts, &to, Reason::Draft)?;
                         if change.is_full() {
                             break 'batch;
                         }
@@ -155,6 +156,8 @@ impl Trash {
                     change = change.and(cameras.adopt(view, &keys, &old.path, &record)?);
                     unlisted.insert(record.details.id);
                     unlisted_paths.insert(old.path.clone());
+                    let origin = record.details.origin.as_ref();
+                    has_unlisted_overwrite |= origin.is_some_and(|it| it.replaced_by.is_some());
                     change = entry.add_record(change, &record, next, &snapshots)?;
                 }
                 change = entry.add_marker(change, old, next, successor)?;

@@ -18,6 +18,7 @@ mod destroy;
 mod detour;
 mod displaced;
 mod disposable;
+mod drafts;
 mod entry;
 mod expire;
 mod fill;
@@ -58,6 +59,7 @@ use althing_protocol::Result;
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt, sync::Arc};
+use uuid::Uuid;
 
 /// Key prefix for trashed versions, followed by the log position. Keys omit the old path, which may be private.
 pub(crate) const VERSIONS: &str = "/.althing/nodes/trash/";
@@ -152,6 +154,12 @@ pub(crate) struct Origin {
     /// How the file was removed. `None` for plain deletions and for records from older releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fate: Option<Fate>,
+    /// The capsule that overwrote this one. It leads back here after a rename.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    replaced_by: Option<Uuid>,
+    /// Whether it was a later version that moved to the private path in `fate`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_draft: bool,
 }
 
 /// How a file was removed from its path, for cases that affect access control.

@@ -2,7 +2,7 @@
 
 use super::{
     Fate, Origin, Position, Trash, Version, VersionId, Versioning,
-    detour::hide_versions,
+    detour::{Reason, hide_versions},
     fill::trash_time_us,
     record,
     undelete::{LeftoverKeys, gone},
@@ -211,7 +211,7 @@ impl Capsules {
         let position = version.position;
         let change = self.inspect(Freshness::Local, move |this, view| {
             let Some(keys) = this.keyring.get(view)? else { return Ok(Change::default()) };
-            hide_versions(Change::default(), view, &keys, vec![position], &copy)
+            hide_versions(Change::default(), view, &keys, vec![position], &copy, Reason::Moved)
         });
         self.records.commit(change.await?).await?;
         self.trash.catch_up(Freshness::Linearizable).await

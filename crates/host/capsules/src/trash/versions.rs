@@ -25,6 +25,8 @@ pub(crate) struct Version {
     pub(super) version_id: VersionId,
     pub(crate) is_marker: bool,
     pub(super) fate: Option<Fate>,
+    pub(super) replaced_by: Option<Uuid>,
+    pub(super) is_draft: bool,
 }
 
 packed_fields!(Version {
@@ -39,6 +41,8 @@ packed_fields!(Version {
     version_id,
     is_marker,
     fate,
+    replaced_by,
+    is_draft,
 });
 
 impl Version {
@@ -56,6 +60,8 @@ impl Version {
             version_id: record.details.version_id,
             is_marker: origin.is_marker,
             fate: origin.fate.clone(),
+            replaced_by: origin.replaced_by,
+            is_draft: origin.is_draft,
         })
     }
 
@@ -125,6 +131,11 @@ fn path_key(path: &str, position: Position) -> Vec<u8> {
     path.bytes().chain([0]).chain(newest_first).collect()
 }
 
+/// Builds an index key that groups the versions that capsule `id` overwrote.
+fn replacement_key(id: Uuid, position: Position) -> Vec<u8> {
+    [id.as_bytes().to_vec(), age_key(position)].concat()
+}
+
 #[derive(Default)]
 pub(crate) struct Versions {
     /// Keyed by [`age_key`].
@@ -133,6 +144,8 @@ pub(crate) struct Versions {
     by_path: PackedMap<Position>,
     /// The subset of `by_path` retained by versioning.
     kept: PackedMap<Position>,
+    /// Keyed by [`replacement_key`].
+    by_replacement: PackedMap<Position>,
     /// The number of files, without sidecars and delete markers.
     pub(crate) count: u64,
     pub(crate) bytes: u64,
@@ -146,6 +159,9 @@ impl Versions {
         if version.is_kept() {
             self.kept.insert(&key, &version.position);
         }
+        if let Some(id) = version.replaced_by {
+            self.by_replacement.insert(&replacement_key(id, version.position), &version.position);
+        }
         self.by_path.insert(&key, &version.position);
         self.by_age.insert(&age_key(version.position), version);
     }
@@ -157,11 +173,21 @@ impl Versions {
         let key = path_key(&version.path, position);
         self.by_path.remove(&key);
         self.kept.remove(&key);
+        if let Some(id) = version.replaced_by {
+            self.by_replacement.remove(&replacement_key(id, position));
+        }
         Some(version)
     }
 
     pub(crate) fn at(&self, position: Position) -> Option<Version> {
         self.by_age.get(&age_key(position))
+    }
+
+    /// The versions that capsule `id` overwrote, oldest first.
+    pub(super) fn replaced_by(&self, id: Uuid) -> Vec<Version> {
+        let later = self.by_replacement.from(id.into_bytes());
+        let matching = later.take_while(|(key, _)| key.starts_with(id.as_bytes()));
+        matching.filter_map(|(_, position)| self.at(position)).collect()
     }
 
     pub(crate) fn oldest_first(&self) -> impl Iterator<Item = Version> {
@@ -239,12 +265,16 @@ mod tests {
                 version_id: Versioning::Enabled.marker_id(step),
                 is_marker: kind % 5 == 0,
                 fate: fates[usize::from(kind % 3)].clone(),
+                replaced_by: (kind % 3 == 1).then_some(Uuid::nil()),
+                is_draft: kind % 6 == 2,
             };
             if kind > 64 {
                 versions.insert(&version);
                 plain.insert(position, version);
             }
         }
+        let replaced = plain.values().filter(|it| it.replaced_by.is_some());
+        assert!(versions.replaced_by(Uuid::nil()).iter().eq(replaced));
         assert!(versions.oldest_first().eq(plain.into_values()));
     }
 

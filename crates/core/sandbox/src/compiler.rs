@@ -97,6 +97,12 @@ impl Compiler {
         self.local(bytes)
     }
 
+    /// Maps the cached image of the component `hash` into `engine`, which must differ from this compiler's only in
+    /// its allocator. An image that `engine` refuses is removed from the cache.
+    pub fn cached_for(&self, engine: &wasmtime::Engine, hash: &Hash) -> Option<Component> {
+        self.cache.as_ref()?.get(engine, hash).map(|(component, _)| component)
+    }
+
     fn local<T: Compiled>(&self, bytes: &[u8]) -> Result<T, LoadError> {
         let hash = Hash::of(bytes);
         if let Some((compiled, _)) = self.cached(&hash) {

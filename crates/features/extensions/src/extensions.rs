@@ -2,7 +2,7 @@
 
 use crate::{
     App,
-    http::{keyvalue::Storage, places::Places},
+    http::{keyvalue::Storage, places::Places, pool::LazyPool},
     operations,
     peer_service::{TOPIC, Trials},
     placement::PlacementFacts,
@@ -49,6 +49,7 @@ pub struct Extensions {
     /// Sends the requests of `wasi:http`. Its quota is separate from the node's, so long streams cannot hold up others.
     pub(crate) outbound: Arc<Outbound>,
     pub(crate) places: Places,
+    pub(crate) pool: Arc<LazyPool>,
     pub(crate) standing: watch::Sender<PlacementFacts>,
     pub(crate) queues: Queues,
     pub(crate) trials: Trials,
@@ -66,7 +67,7 @@ impl Extensions {
         lease_ttl: Duration,
     ) -> Arc<Self> {
         Arc::new(Self {
-            storage: Storage::new(&node),
+            storage: Storage::new(&node, capsules),
             outbound: Outbound::new(node.clone(), capsules),
             node,
             capsules: Arc::clone(capsules),
@@ -79,6 +80,7 @@ impl Extensions {
             refreshing: Mutex::default(),
             apps: watch::Sender::default(),
             places: Places::default(),
+            pool: Arc::default(),
             standing: watch::Sender::default(),
             queues: Queues::default(),
             trials: Trials::default(),

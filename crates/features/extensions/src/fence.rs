@@ -45,8 +45,8 @@ pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
         (NODE, "events_publish" | "events_subscribe") => true,
         (NODE, method) if method.starts_with(place::METHODS) => true,
         (SYS | NODE | "*", _) => false,
-        // The other methods stay open, since a contract may be called `app`.
-        (APP, VISIT) => false,
+        // A visit names its app. Without a path, this is a call to a contract named `app`.
+        (APP, VISIT) => need.path.is_empty(),
         _ => true,
     };
     is_open.then_some(()).ok_or_else(|| closed(need))
@@ -56,7 +56,7 @@ pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
 pub(crate) fn check_app(need: &RequiredGrant) -> Result<()> {
     if need.program == SYS && need.method == "log_read" {
         return Err(Error::denied(format!(
-            "{need}: no grant lets an app read the log, which has the data of other apps; read the keys that it needs instead"
+            "{need}: no grant lets an app read the log, which has the settings of other apps; read the keys that it needs instead"
         )));
     }
     Ok(())
@@ -141,8 +141,12 @@ mod tests {
     fn no_extension_visits_an_app_or_lists_its_webhooks() {
         assert!(check(&RequiredGrant::new(SYS, "list").at("/.althing/hooks/")).is_err());
         assert!(check(&crate::visit_grant("shop")).is_err());
-        assert!(check(&RequiredGrant::new(APP, VISIT)).is_err());
-        assert!(check(&RequiredGrant::new(APP, "count")).is_ok());
+        assert!(check(&crate::visit_grant("")).is_err());
+    }
+
+    #[test]
+    fn a_contract_named_app_keeps_its_method_visit() {
+        assert!(passes(&v1::Instruction::new(APP, VISIT, Vec::new())));
     }
 
     #[test]

@@ -99,6 +99,7 @@ pub use placement::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts,
 pub use policy::Rule;
 pub use put::{Attributes, Received};
 pub use record::claimed_size;
+pub use secrets::Sealer;
 pub use store::{
     BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL, STREAMED, accept_disk,
     is_other_disk, is_top_of_disk, lacks_disk,

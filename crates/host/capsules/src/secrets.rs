@@ -1,12 +1,42 @@
 //! Small secrets that every node can read or derive, such as credentials for S3 and the keys of extensions.
 
-use crate::{Capsules, Change, path::SECRETS};
-use althing_protocol::{Result, SecretKey};
+use crate::{Capsules, Change, keys::Keys, path::SECRETS};
+use althing_protocol::{Error, Hash, Result, SecretKey};
 use althing_realm::{Freshness, View, kv};
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
+/// The realm keys as of one state, for sealing many values without reading it again.
+pub struct Sealer(Arc<Keys>);
+
+impl Sealer {
+    /// Encrypts `plain` with the newest key, bound to `context`.
+    pub fn seal(&self, context: &str, plain: &[u8]) -> Result<Vec<u8>> {
+        self.0.seal(context.as_bytes(), plain)
+    }
+
+    /// Reverses [`seal`](Self::seal). Returns `None` if no node sealed these bytes for `context`.
+    pub fn unseal(&self, context: &str, sealed: &[u8]) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        self.0.unseal(context.as_bytes(), sealed)
+    }
+
+    /// Hashes `name` so that nobody without the keys can test a guess. A rotation does not change the result.
+    pub fn hash_name(&self, name: &[u8]) -> Hash {
+        self.0.hash("sealed name", name)
+    }
+}
+
 impl Capsules {
+    /// Returns the realm keys as of `view`. Blocks.
+    ///
+    /// # Errors
+    /// When this node lacks them, or the realm has none yet.
+    pub fn sealer(&self, view: &View) -> Result<Sealer> {
+        self.keyring.get(view)?.map(Sealer).ok_or_else(|| {
+            Error::unavailable("this node has not received the realm keys yet; try again")
+        })
+    }
+
     /// Builds a change that stores `secret` under `name`, sealed with the realm keys. Only an owner can commit it.
     ///
     /// # Errors

@@ -23,7 +23,8 @@ struct State {
 pub struct Ticking(Arc<Clock>);
 
 impl Clock {
-    pub(crate) fn new(engine: &wasmtime::Engine) -> Arc<Self> {
+    /// Creates the ticker of `engine`, without starting it.
+    pub fn new(engine: &wasmtime::Engine) -> Arc<Self> {
         Arc::new(Self { engine: engine.clone(), state: Mutex::default() })
     }
 

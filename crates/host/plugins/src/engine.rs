@@ -1,7 +1,7 @@
 //! Compiling and linking.
 
 use crate::{Clock, State};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Hash, Result};
 use althing_sandbox::{Compiler, LoadError};
 use std::{path::Path, sync::Arc};
 use wasmtime::component::{Component, InstancePre, Linker};
@@ -65,6 +65,11 @@ impl Engine {
     /// `invalid` when it does not compile.
     pub fn load_component(&self, bytes: &[u8]) -> Result<Component> {
         self.compiler.load(bytes).map_err(refused)
+    }
+
+    /// Returns the component `hash` for an `engine` with another allocator, if it is in the cache.
+    pub fn cached_for(&self, engine: &wasmtime::Engine, hash: &Hash) -> Option<Component> {
+        self.compiler.cached_for(engine, hash)
     }
 
     /// Compiles a core module, or loads it from the cache.

@@ -4,7 +4,7 @@ use crate::{
     Foreign, Host, Kind,
     foreign::START,
     limits::{HANDLES_MAX, MEMORIES_MAX},
-    stdio::{Output, Stdin, Stdio},
+    stdio::{Stdin, Stdio},
 };
 use althing_plugins::{Clock, Engine, Memory};
 use althing_protocol::{Error, Result};
@@ -148,7 +148,7 @@ impl Command {
         wasi.args(&run.words).allow_tcp(false).allow_udp(false).allow_ip_name_lookup(false);
         wasi.envs(&Vec::from_iter(&run.env));
         wasi.stdin(Stdin(Arc::clone(stdio)));
-        wasi.stdout(Output::Stdout(Arc::clone(stdio))).stderr(Output::Stderr(Arc::clone(stdio)));
+        wasi.stdout(stdio.stdout()).stderr(stdio.stderr());
         for Folder { name, path, is_writable } in &run.folders {
             let perms = if *is_writable { FsPerms::ReadWrite } else { FsPerms::ReadOnly };
             wasi.preopened_dir(path, name, perms)?;

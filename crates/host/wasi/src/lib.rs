@@ -4,6 +4,7 @@
 //!   foreign   detects the kind of a module or component that was not made for Althing
 //!   command   compiles a command, and runs it once
 //!   stdio     connects the standard streams to a `Host`
+//!   output    the stream behind stdout and stderr, which apps use too
 //!   stderr    limits stderr and keeps an excerpt
 //! ```
 //!
@@ -13,12 +14,14 @@
 
 mod command;
 mod foreign;
+mod output;
 mod stderr;
 mod stdio;
 
 pub use bytes::Bytes;
 pub use command::{Command, Failure, Folder, Run};
 pub use foreign::{Foreign, Kind};
+pub use output::Output;
 pub use stdio::Host;
 
 /// Fixed limits for all commands, in addition to those in [`Run`].

@@ -1,19 +1,16 @@
 //! A command's standard streams. I/O blocks the command's thread, so they always poll as ready.
 
-use crate::stderr::Stderr;
+use crate::{Output, stderr::Stderr};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use std::sync::Arc;
-use tokio::io::{AsyncRead, AsyncWrite, empty};
+use tokio::io::{AsyncRead, empty};
 use wasmtime_wasi::{
     async_trait,
-    cli::{IsTerminal, StdinStream, StdoutStream},
-    p2::{InputStream, OutputStream, Pollable, StreamError, StreamResult},
+    cli::{IsTerminal, StdinStream},
+    p2::{InputStream, Pollable, StreamError, StreamResult},
 };
-
-/// A command may write this many bytes at once.
-const WRITE_BYTES_MAX: usize = 64 << 10;
 
 /// The host side of a command's standard streams. An error from any method aborts the command with that error.
 ///
@@ -51,6 +48,16 @@ impl Stdio {
         self.host.lock().check()
     }
 
+    pub(crate) fn stdout(&self) -> Output {
+        let host = Arc::clone(&self.host);
+        Output::new(move |bytes| host.lock().write(bytes))
+    }
+
+    pub(crate) fn stderr(self: &Arc<Self>) -> Output {
+        let this = Arc::clone(self);
+        Output::new(move |bytes| this.log(bytes))
+    }
+
     pub(crate) fn stderr_excerpt(&self) -> String {
         self.state.lock().stderr.excerpt()
     }
@@ -76,7 +83,7 @@ impl Stdio {
 }
 
 /// Traps, because a command could otherwise ignore a failed read or write, and succeed with half its work done.
-fn trap(error: Error) -> StreamError {
+pub(crate) fn trap(error: Error) -> StreamError {
     StreamError::Trap(wasmtime::Error::new(error))
 }
 
@@ -107,52 +114,6 @@ impl StdinStream for Stdin {
 
     /// Stub: only used by WASI 0.3, which is not linked.
     fn async_stream(&self) -> Box<dyn AsyncRead + Send + Sync> {
-        Box::new(empty())
-    }
-}
-
-#[derive(Clone)]
-pub(crate) enum Output {
-    Stdout(Arc<Stdio>),
-    Stderr(Arc<Stdio>),
-}
-
-impl OutputStream for Output {
-    fn write(&mut self, bytes: Bytes) -> StreamResult<()> {
-        let written = match self {
-            Self::Stdout(stdio) => stdio.host.lock().write(&bytes),
-            Self::Stderr(stdio) => stdio.log(&bytes),
-        };
-        written.map_err(trap)
-    }
-
-    fn flush(&mut self) -> StreamResult<()> {
-        Ok(())
-    }
-
-    fn check_write(&mut self) -> StreamResult<usize> {
-        Ok(WRITE_BYTES_MAX)
-    }
-}
-
-#[async_trait]
-impl Pollable for Output {
-    async fn ready(&mut self) {}
-}
-
-impl IsTerminal for Output {
-    fn is_terminal(&self) -> bool {
-        false
-    }
-}
-
-impl StdoutStream for Output {
-    fn p2_stream(&self) -> Box<dyn OutputStream> {
-        Box::new(self.clone())
-    }
-
-    /// Stub: only used by WASI 0.3, which is not linked.
-    fn async_stream(&self) -> Box<dyn AsyncWrite + Send + Sync> {
         Box::new(empty())
     }
 }

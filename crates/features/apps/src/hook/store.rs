@@ -1,6 +1,9 @@
 //! The webhooks of each app, with hashes of their secrets. Their creator signs each change, so the audit names them.
 
-use crate::{cache::Cache, limits::HOOKS_MAX};
+use crate::{
+    cache::{Cache, Verified},
+    limits::HOOKS_MAX,
+};
 use althing_context::Transaction;
 use althing_context::records::{self, Folder, Record};
 use althing_operations::Context;
@@ -78,7 +81,8 @@ impl Hooks {
         let read = move |view: &View| {
             let record = FOLDER.get(view, &app)?.and_then(|entry| entry.record.ok());
             let mut hooks = record.into_iter().flat_map(|record| record.hooks);
-            Ok(hooks.find(|hook| hook.secret_blake3 == hash.to_hex().as_str()))
+            let hook = hooks.find(|hook| hook.secret_blake3 == hash.to_hex().as_str());
+            Ok(hook.map(|value| Verified { value, record: FOLDER.key(&app) }))
         };
         self.verified.get(view, hash, read).await
     }

@@ -4,7 +4,7 @@
 //! ticket single-use across members, and lets a token sign out. It also keeps a stolen member from making passes, since
 //! the old keys still unseal after a rotation.
 
-use crate::cache::Cache;
+use crate::cache::{Cache, Verified};
 use crate::limits::{PASSES_MAX, SESSION_LIFE_S, TICKET_LIFE_S};
 use althing_capsules::{Capsules, json};
 use althing_context::NodeContext;
@@ -190,9 +190,12 @@ impl Sessions {
         let text = text.to_owned();
         let read = move |view: &View| {
             let Some(pass) = unseal(&capsules, view, &text)? else { return Ok(None) };
-            let entry = Folder::<Passes>::new(PREFIX).get(view, &pass.visitor.record_name())?;
+            let folder = Folder::<Passes>::new(PREFIX);
+            let name = pass.visitor.record_name();
+            let entry = folder.get(view, &name)?;
             let passes = entry.and_then(|entry| entry.record.ok()).unwrap_or_default();
-            Ok(passes.has(hash.to_hex().as_str()).then_some(pass))
+            let verified = Verified { value: pass, record: folder.key(&name) };
+            Ok(passes.has(hash.to_hex().as_str()).then_some(verified))
         };
         let pass = self.verified.get(view, hash, read).await?;
         let now_ms = self.node.log_time_ms()?;

@@ -10,14 +10,14 @@ use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use wasmtime::{
     StoreContextMut,
-    component::{Linker, Resource},
+    component::{Linker, Resource, ResourceTable},
     format_err,
 };
 use wasmtime_wasi::{
     async_trait,
     p2::{DynOutputStream, OutputStream, Pollable, StreamError, StreamResult},
 };
-use wasmtime_wasi_http::p2::body::HostOutgoingBody;
+use wasmtime_wasi_http::p2::{body::HostOutgoingBody, types::HostOutgoingResponse};
 
 /// A body with this backlog makes its writer wait. Also the limit on one write.
 pub(super) const BODY_BYTES: usize = 8 << 20;
@@ -48,6 +48,19 @@ pub(super) fn define(linker: &mut Linker<AppState>) -> wasmtime::Result<()> {
     linker.allow_shadowing(true).instance(TYPES)?.func_wrap(WRITE, write)?;
     linker.allow_shadowing(false);
     Ok(())
+}
+
+/// Explains why an instance is stuck, if it has filled a body and still holds its response.
+pub(super) fn blockage(table: &mut ResourceTable, room: &Semaphore) -> Option<String> {
+    let is_full = INSTANCE_BYTES_MAX - room.available_permits() >= BODY_BYTES;
+    let holds_response = table.iter_mut().any(|entry| entry.is::<HostOutgoingResponse>());
+    (is_full && holds_response).then(|| {
+        format!(
+            "it reached the limit of {} MiB for a body that is written before its response is handed over, as \
+             with Hono on jco-std; send less, use a static file, or set the response-outparam first",
+            BODY_BYTES >> 20
+        )
+    })
 }
 
 struct Metered {
@@ -139,6 +152,24 @@ mod tests {
         assert!(stream.ready().now_or_never().is_none());
         drop(reader.frame().await);
         assert!(stream.ready().now_or_never().is_some());
+    }
+
+    #[test]
+    fn a_full_body_is_a_blockage_only_while_the_app_holds_the_response() {
+        let room = Arc::new(Semaphore::new(INSTANCE_BYTES_MAX));
+        let (mut stream, reader) = body(&room);
+        let mut table = ResourceTable::new();
+        let response = HostOutgoingResponse {
+            status: http::StatusCode::OK,
+            headers: Default::default(),
+            body: Some(reader),
+        };
+        let handle = table.push(response).unwrap();
+        assert_eq!(blockage(&mut table, &room), None);
+        stream.write(vec![0; BODY_BYTES].into()).unwrap();
+        assert!(blockage(&mut table, &room).unwrap().contains("8 MiB"));
+        let _handed_over = table.delete(handle).unwrap();
+        assert_eq!(blockage(&mut table, &room), None);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! `wasi:keyvalue`: each app's private data, in the realm's keys.
+//! `wasi:keyvalue`: each app's private data, sealed and stored in the realm's keys.
 //!
 //! ```text
 //!   any member   host ─> storage ─> layout          linearizable reads

@@ -6,7 +6,7 @@ use crate::{
     gate::{self, Texts},
 };
 use althing_plugins::{Clock, Engine, Level};
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Error, Hash, Kind, Result};
 use std::sync::Arc;
 use wasmparser::{ComponentTypeRef, Parser, Payload, TypeBounds};
 use wasmtime::{
@@ -43,6 +43,8 @@ const NAMED_IMPORTS_MAX: usize = 64;
 
 /// A compiled and linked app.
 pub(crate) struct AppProgram {
+    /// The hash under which the cache has the compiled component.
+    pub(super) hash: Hash,
     pub(super) linked: InstancePre<AppState>,
     pub(super) clock: Arc<Clock>,
     pub(super) handler: Handler,
@@ -73,7 +75,8 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<AppProgram> {
             "is a core module, which cannot answer requests; build a component, or remove [http] from the manifest",
         ));
     }
-    let linker = linker(engine).map_err(|error| Error::internal(format!("{error:#}")))?;
+    let linker =
+        linker(engine.wasmtime()).map_err(|error| Error::internal(format!("{error:#}")))?;
     let linked = engine.load_component(bytes).and_then(|component| {
         linker.instantiate_pre(&component).map_err(|error| {
             Error::invalid(format!("does not fit this host: {error:#}; build it for WASI 0.2"))
@@ -88,22 +91,33 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<AppProgram> {
             missing.join(", ")
         )),
     })?;
-    let component = linked.component();
-    let handler = Handler::of(component).ok_or_else(|| {
+    AppProgram::new(Hash::of(bytes), linked, engine.clock())
+}
+
+impl AppProgram {
+    pub(super) fn new(
+        hash: Hash,
+        linked: InstancePre<AppState>,
+        clock: Arc<Clock>,
+    ) -> Result<Self> {
+        let component = linked.component();
+        let handler = Handler::of(component).ok_or_else(|| {
         Error::invalid(
-            "exports neither wasi:http/incoming-handler@0.2 nor althing:extension/requests; add a handler \
-             for requests, or remove [http] from the manifest",
+            "exports neither wasi:http/incoming-handler@0.2 nor althing:extension/requests; add a \
+                 handler for requests, or remove [http] from the manifest",
         )
     })?;
-    Ok(AppProgram {
-        clock: engine.clock(),
-        handler,
-        has_storage: keyvalue::is_imported_by(component),
-        init: find_export(component, "start", "init"),
-        cleanup: find_export(component, "stop", "cleanup"),
-        on_event: find_export(component, "events", "on-event"),
-        linked,
-    })
+        Ok(Self {
+            hash,
+            clock,
+            handler,
+            has_storage: keyvalue::is_imported_by(component),
+            init: find_export(component, "start", "init"),
+            cleanup: find_export(component, "stop", "cleanup"),
+            on_event: find_export(component, "events", "on-event"),
+            linked,
+        })
+    }
 }
 
 /// Whether `bytes` are a component for `wasi:http`. Blocks.
@@ -112,10 +126,10 @@ pub(crate) fn is_wasi_handler(engine: &Engine, bytes: &[u8]) -> bool {
     matches!(handler, Some(Handler::Streaming(_)))
 }
 
-fn linker(engine: &Engine) -> wasmtime::Result<Linker<AppState>> {
+pub(super) fn linker(engine: &wasmtime::Engine) -> wasmtime::Result<Linker<AppState>> {
     type Store<'a> = StoreContextMut<'a, AppState>;
 
-    let mut linker = Linker::new(engine.wasmtime());
+    let mut linker = Linker::new(engine);
     wasmtime_wasi::p2::add_to_linker_async(&mut linker)?;
     wasmtime_wasi_http::p2::add_only_http_to_linker_async(&mut linker)?;
     backlog::define(&mut linker)?;

@@ -1,7 +1,7 @@
 //! Apps: extensions that answer HTTP requests.
 //!
 //! ```text
-//!   serve ─> served ─> files, outage
+//!   serve ─> served ─> files, outage, pool
 //!     └─> places ─> workers ─> exchange ─> handler ─> state ─> keyvalue, config, outgoing, output, host calls
 //!                                 └─ bodies, fault      ^
 //!   runner ─> resident ─────────────────────────────────┘
@@ -28,6 +28,7 @@ pub(crate) mod outage;
 mod outgoing;
 mod output;
 pub(crate) mod places;
+pub(crate) mod pool;
 pub(crate) mod resident;
 mod serve;
 pub(crate) mod served;

@@ -93,6 +93,7 @@ impl Extensions {
         let served = Served::of(&shared_state).await?;
         bodies::check_size(request.body().size_hint().lower(), served.body_bytes_max())?;
         let workers = served.workers().await?;
+        let allocation = served.allocate(self).await;
 
         let ended = shared_state.ended.child_token();
         let abandoned = CancellationToken::new();
@@ -105,7 +106,8 @@ impl Extensions {
             abandoned,
             _ends_calls: ended.drop_guard(),
             // Started here, or the clock's thread would inherit a worker's low priority.
-            _ticking: served.program.clock.start()?,
+            _ticking: allocation.program.clock.start()?,
+            allocation,
             _place: place,
         };
         workers.spawn(exchange.run(request));

@@ -1,6 +1,13 @@
 //! Keeps an app's running version loaded on each member, so that any of them can answer at once.
 
-use super::{fault::Fault, link::AppProgram, memory::Growth, outage::Outage, workers::Workers};
+use super::{
+    fault::Fault,
+    link::AppProgram,
+    memory::Growth,
+    outage::Outage,
+    pool::{Allocation, PooledProgram},
+    workers::Workers,
+};
 use crate::{
     Extensions, StaticFiles,
     code::{Code, Compiled},
@@ -9,6 +16,7 @@ use crate::{
     shared_state::SharedState,
 };
 use althing_protocol::{Backoff, Error, Kind, Result};
+use althing_realm::blocking;
 use http::StatusCode;
 use std::{sync::Arc, thread::available_parallelism, time::Duration};
 use tokio::{select, sync::OnceCell, time::sleep};
@@ -23,7 +31,8 @@ const QUIET_ATTEMPTS: u64 = 3;
 pub(super) struct Served {
     /// Not the runner's copy, so that visitors cannot use up the calls and notices that events need.
     pub(super) code: Arc<Code>,
-    pub(super) program: Arc<AppProgram>,
+    program: Arc<AppProgram>,
+    pooled: OnceCell<Option<PooledProgram>>,
     pub(super) files: StaticFiles,
     pub(super) growth: Arc<Growth>,
     workers: OnceCell<Workers>,
@@ -49,6 +58,7 @@ impl Served {
         Ok(Arc::new(Self {
             code,
             program,
+            pooled: OnceCell::new(),
             files,
             growth: Arc::default(),
             workers: OnceCell::new(),
@@ -96,6 +106,28 @@ impl Served {
             Workers::start(available_parallelism().map_or(1, usize::from).min(APP_THREADS_MAX))
         };
         self.workers.get_or_try_init(start).await
+    }
+
+    /// Takes a slot of the pool if it can. The app joins the pool at its first request.
+    pub(super) async fn allocate(&self, extensions: &Extensions) -> Allocation {
+        let pooled = self.pooled.get_or_init(|| self.join_pool(extensions)).await;
+        let slot = pooled.as_ref().and_then(PooledProgram::allocate);
+        slot.unwrap_or_else(|| Allocation::on_demand(&self.program))
+    }
+
+    async fn join_pool(&self, extensions: &Extensions) -> Option<PooledProgram> {
+        let engine = Arc::clone(extensions.engine.get()?);
+        let pool = Arc::clone(&extensions.pool);
+        let program = Arc::clone(&self.program);
+        let linked = blocking(move || {
+            pool.link(&engine, &program).map_err(|error| Error::internal(format!("{error:#}")))
+        });
+        let linked = linked.await;
+        if let Err(error) = &linked {
+            let app = &self.code.version.manifest.name;
+            tracing::info!(%app, reason = %error.message, "an app runs without the instance pool");
+        }
+        linked.ok()
     }
 
     pub(super) fn body_bytes_max(&self) -> u64 {

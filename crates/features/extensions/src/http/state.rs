@@ -4,7 +4,7 @@ use super::{
     backlog,
     memory::{Growth, InstanceMemory},
     outgoing::Outgoing,
-    output::Output,
+    output,
 };
 use crate::{
     host_calls::HostCalls,
@@ -64,8 +64,8 @@ impl AppState {
             .allow_udp(false)
             .allow_ip_name_lookup(false)
             .max_random_size(RANDOM_BYTES_MAX)
-            .stdout(Output::new(lines, Level::Info))
-            .stderr(Output::new(lines, Level::Warn))
+            .stdout(output::to_log(lines, Level::Info))
+            .stderr(output::to_log(lines, Level::Warn))
             .build();
         let mut http = WasiHttpCtx::new();
         http.set_field_size_limit(HEADER_BYTES_MAX);

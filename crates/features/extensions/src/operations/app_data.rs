@@ -3,10 +3,11 @@
 use super::{NameInput, Owner};
 use crate::{
     Extensions, api,
-    http::keyvalue::layout::{self, ItemName},
+    http::keyvalue::layout::{self, ItemName, SealedItem},
     manifest::check_name,
     record::{RECORDS, Record, encode},
 };
+use althing_capsules::Capsules;
 use althing_context::Transaction;
 use althing_operations::{
     Freshness, Nothing, Operation, RequiredGrant, text::text_or_base64, with,
@@ -30,7 +31,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "Lists what an app has stored through wasi:keyvalue, even after its removal.",
             RequiredGrant::new(SYS, "grant"),
             with(extensions, |this, context, input: AppDataInput| async move {
-                this.node.read(context.read, move |view| page(view, &input)).await
+                this.capsules.inspect(context.read, move |it, view| page(it, view, &input)).await
             }),
         )
         .example(json!({"name": "shopping"})),
@@ -89,7 +90,11 @@ pub struct AppDataItem {
     pub value_base64: Option<String>,
 }
 
-fn page(view: &View, AppDataInput { name, from }: &AppDataInput) -> Result<AppDataPage> {
+fn page(
+    capsules: &Capsules,
+    view: &View,
+    AppDataInput { name, from }: &AppDataInput,
+) -> Result<AppDataPage> {
     check_name(name)?;
     let prefix = layout::items_prefix(name);
     let start = from.as_ref().map(|from| format!("{prefix}{from}"));
@@ -102,8 +107,11 @@ fn page(view: &View, AppDataInput { name, from }: &AppDataInput) -> Result<AppDa
             return Ok(ControlFlow::Break(()));
         }
         bytes += stored.value.len();
-        let ItemName { bucket, key, .. } = ItemName::parse(&realm_key)?;
-        let (value, value_base64) = text_or_base64(layout::unpack(&stored.value)?.to_vec());
+        // A realm without items may have no keys either.
+        let sealer = capsules.sealer(view)?;
+        let item = SealedItem::parse(&realm_key, &stored.value)?;
+        let ItemName { bucket, key } = item.name(&sealer)?;
+        let (value, value_base64) = text_or_base64(item.value(&sealer)?);
         page.items.push(AppDataItem { bucket, key, value, value_base64 });
         Ok(ControlFlow::Continue(()))
     })?;

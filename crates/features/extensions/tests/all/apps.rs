@@ -95,6 +95,20 @@ async fn a_failure_is_explained_in_the_log_but_not_to_the_sender() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_request_sees_the_memory_of_an_earlier_one() {
+    let node = host().node().await;
+    let extensions = start(&node).await;
+    let steps = "(drop (memory.grow (i32.const 1)))
+        (if (i32.or (i32.load (i32.const 900)) (i32.load (i32.const 140000))) (then unreachable))
+        (i32.store (i32.const 900) (i32.const 1))
+        (i32.store (i32.const 140000) (i32.const 1))";
+    Probe { node: &node, name: "shop" }.activate(&app(steps), json!({"http": {}})).await;
+    for _ in 0..20 {
+        assert_eq!(post(&extensions, "shop", 0).await.status(), 200);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_instance_stops_when_its_sender_leaves_or_the_node_stops() {
     let node = host().node().await;
     let extensions = start(&node).await;
@@ -158,7 +172,7 @@ async fn no_grant_opens_the_data_of_other_apps() {
         "(call $call (i32.const 640) (i32.const 23) (i32.const 0) (i32.const 0) (i32.const 0)
         (i32.const 704) (i32.const 15) (i32.const 256))";
     let manifest = json!({"http": {}, "grants": [{"operations": [LOGS], "reason": "To test."}]});
-    refused(shop.try_stage(&app(steps), manifest).await, Invalid, "data of other apps");
+    refused(shop.try_stage(&app(steps), manifest).await, Invalid, "settings of other apps");
 
     shop.activate(&app(steps), json!({"http": {}})).await;
     for (method, prefix) in [("status|log_read", ""), ("get", "/.althing/nodes/app-data/diary")] {
@@ -176,7 +190,7 @@ async fn no_grant_opens_the_data_of_other_apps() {
     node.submit(sys::grant(&by_hand)).await;
     post(&extensions, "shop", 0).await;
     let call = shop.query("audit").await["calls"][0].take();
-    assert!(call["error"].to_string().contains("data of other apps"), "{call}");
+    assert!(call["error"].to_string().contains("settings of other apps"), "{call}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -81,6 +81,11 @@ impl Run {
         }
     }
 
+    /// The log shows its readers everything but the data of apps, which is sealed.
+    pub(super) fn reads_in_log(&self, person: &str, path: &str) -> bool {
+        self.rules.reads_log(person) && !path.starts_with(DATA)
+    }
+
     /// Tries each session's cookie at each app.
     pub(super) fn app_faults(&self) -> Vec<String> {
         let mut faults = Vec::new();

@@ -62,9 +62,9 @@ impl Run {
 
     fn leaks(&self, name: &str, finds: &Finds, may_see: impl Fn(&Planted) -> bool) -> Vec<String> {
         let mut leaks = Vec::new();
-        for (number, request) in finds.iter().filter(|_| !self.rules.reads_log(name)) {
+        for (number, request) in finds {
             let planted = &self.planted[*number];
-            if !may_see(planted) {
+            if !may_see(planted) && !self.reads_in_log(name, &planted.path) {
                 leaks.push(format!(
                     "{name} sees {} of {}: {request}",
                     marker(*number),

@@ -1,7 +1,11 @@
 //! Turns an app's writes into one transaction, which takes effect only if nothing that it read has changed.
 
-use super::{STORED_BYTES_MAX, STORED_KEYS_MAX, layout};
+use super::{
+    STORED_BYTES_MAX, STORED_KEYS_MAX,
+    layout::{self, ItemName, SealedItem},
+};
 use crate::{api::AppDataUsage, record::encode};
+use althing_capsules::Sealer;
 use althing_context::Transaction;
 use althing_protocol::{
     Error, Result,
@@ -10,21 +14,28 @@ use althing_protocol::{
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
 
-/// One operation of each transaction updates the usage.
+/// One operation of each transaction may update the usage.
 const WRITES_MAX: usize = TXN_OPS_MAX - 1;
 /// Leaves room for the usage, the counters and the encoding.
 const BYTES_MAX: usize = INSTRUCTION_BYTES_MAX - (64 << 10);
+/// Up to this size, sealing a value costs less than a switch of threads.
+const SMALL_VALUE_BYTES: usize = 4 << 10;
 
 /// A change to one item.
 #[derive(Serialize, Deserialize)]
 pub(super) struct ItemWrite {
-    pub(super) realm_key: String,
+    pub(super) name: ItemName,
     pub(super) change: ItemChange,
+}
+
+impl ItemWrite {
+    pub(super) fn is_small(&self) -> bool {
+        !matches!(&self.change, ItemChange::Set(value) if value.len() > SMALL_VALUE_BYTES)
+    }
 }
 
 #[derive(Serialize, Deserialize)]
 pub(super) enum ItemChange {
-    /// Holds the value as it is stored.
     Set(#[serde(with = "base64")] Vec<u8>),
     Delete,
     Increment(u64),
@@ -44,8 +55,7 @@ impl BatchSize {
     /// Counts `write`, and returns whether everything so far fits.
     pub(super) fn add(&mut self, write: &ItemWrite) -> bool {
         self.writes += 1;
-        // The key is in a condition too.
-        self.bytes += 2 * write.realm_key.len();
+        self.bytes += write.name.transaction_bytes();
         if let ItemChange::Set(value) = &write.change {
             self.bytes += value.len();
         }
@@ -56,17 +66,21 @@ impl BatchSize {
 /// A transaction under construction. Its methods block.
 pub(super) struct Batch<'a> {
     view: &'a View,
+    sealer: Sealer,
+    app: &'a str,
     usage_key: String,
+    stored_usage: AppDataUsage,
     usage: AppDataUsage,
     transaction: Transaction,
 }
 
 impl<'a> Batch<'a> {
-    pub(super) fn new(view: &'a View, app: &str) -> Result<Self> {
+    pub(super) fn new(view: &'a View, sealer: Sealer, app: &'a str) -> Result<Self> {
         let usage_key = layout::usage_key(app);
         let revision = kv::revision(view, &usage_key)?;
         let transaction = Transaction::default().expect(&usage_key, Some(revision));
-        Ok(Self { view, usage_key, usage: layout::usage(view, app)?, transaction })
+        let usage = layout::usage(view, app)?;
+        Ok(Self { view, sealer, app, usage_key, stored_usage: usage, usage, transaction })
     }
 
     /// Adds `writes` up to the first one that is refused.
@@ -74,19 +88,24 @@ impl<'a> Batch<'a> {
         writes.iter().try_fold(None, |_, write| self.add_one(write))
     }
 
-    fn add_one(&mut self, ItemWrite { realm_key, change }: &ItemWrite) -> Result<Count> {
-        let old = self.read(realm_key)?;
+    fn add_one(&mut self, ItemWrite { name, change }: &ItemWrite) -> Result<Count> {
+        let realm_key = name.realm_key(&self.sealer, self.app);
+        let old = self.read(&realm_key)?;
+        let seal = |value: &[u8]| name.seal(&self.sealer, &realm_key, value);
+        let unseal =
+            |stored: &[u8]| SealedItem::parse(realm_key.as_bytes(), stored)?.value(&self.sealer);
         let (new, count) = match change {
-            ItemChange::Set(value) => (Some(value.clone()), None),
+            ItemChange::Set(value) => (Some(seal(value)?), None),
             ItemChange::Delete => (None, None),
             ItemChange::Increment(delta) => {
-                let count = incremented(old.as_deref().map(layout::unpack).transpose()?, *delta)?;
-                (Some(layout::pack(count.to_string().as_bytes())?), Some(count))
+                let value = old.as_deref().map(unseal).transpose()?;
+                let count = incremented(value.as_deref(), *delta)?;
+                (Some(seal(count.to_string().as_bytes())?), Some(count))
             }
         };
         let size = |value: &Vec<u8>| (realm_key.len() + value.len()) as u64;
         self.usage = replacing(self.usage, old.as_ref().map(size), new.as_ref().map(size))?;
-        self.transaction.writes.insert(realm_key.clone(), new);
+        self.transaction.writes.insert(realm_key, new);
         Ok(count)
     }
 
@@ -106,6 +125,7 @@ impl<'a> Batch<'a> {
             return None;
         }
         Some(match self.usage.keys {
+            _ if self.usage == self.stored_usage => self.transaction,
             0 => self.transaction.delete(&self.usage_key),
             _ => self.transaction.put(&self.usage_key, encode(&self.usage)),
         })

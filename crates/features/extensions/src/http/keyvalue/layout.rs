@@ -1,28 +1,39 @@
 //! Where and how an app's data is stored. The functions that take a view block.
 //!
 //! ```text
-//!   /.althing/nodes/app-data/APP/usage                   {"keys": 2, "bytes": 130}
-//!   /.althing/nodes/app-data/APP/@BUCKET/POSITION-KEY    the format byte, then the value
+//!   /.althing/nodes/app-data/APP/usage           {"keys": 2, "bytes": 430}
+//!   /.althing/nodes/app-data/APP/@BUCKET/ITEM    format byte, length of the sealed name, sealed name, sealed value
 //! ```
 //!
-//! BUCKET and KEY are percent-encoded. POSITION is a hash of the key. The cursor of `list-keys` is only a number, and
-//! as a position it stays valid in later requests, on other members, and while keys are added or deleted.
+//! Grants do not reach into the log, so only the realm keys open names and values: BUCKET and ITEM are keyed hashes.
+//! The name has its own seal, so that a listing decrypts no values.
+//!
+//! The first digits of ITEM are its position. The cursor of `list-keys` is only a number, and as a position it stays
+//! valid in later requests, on other members, and while keys are added or deleted.
 
 use super::{BUCKET_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX};
-use crate::{api::AppDataUsage, record::decode};
-use althing_protocol::{Error, Hash, NODE_ROLE, Result, SYS, v1};
+use crate::{
+    api::AppDataUsage,
+    record::{decode, encode},
+};
+use althing_capsules::Sealer;
+use althing_protocol::{Error, NODE_ROLE, Result, SYS, v1};
 use althing_realm::{View, kv};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use data_encoding::HEXLOWER;
+use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
 
 pub(crate) const ROOT: &str = "/.althing/nodes/app-data";
 /// Also keeps a value from being taken for the record of a file.
 const FORMAT: u8 = 1;
-/// Includes the dot, so that no name can spell the folder of sidecars.
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+const HASH_BYTES: usize = 16;
 /// Few enough for a cursor to survive as a JavaScript number.
-const POSITION_BYTES: usize = 6;
-const POSITION_DIGITS: usize = 2 * POSITION_BYTES;
+const POSITION_DIGITS: usize = 12;
+/// The encryption contexts. The item's realm key follows, so that no item opens in another's place.
+const NAME_CONTEXT: &str = "app item name v1";
+const VALUE_CONTEXT: &str = "app item value v1";
+/// At most this many bytes of a transaction go to an item's realm key, its condition and its seals.
+const ITEM_OVERHEAD_BYTES: usize = 640;
 
 /// The grant that closes the data of all apps to wider grants, such as the household's.
 pub(crate) fn reservation() -> v1::Grant {
@@ -50,27 +61,18 @@ pub(crate) fn usage(view: &View, app: &str) -> Result<AppDataUsage> {
     kv::get(view, &key)?.map_or(Ok(AppDataUsage::default()), |stored| decode(&key, &stored.value))
 }
 
-pub(super) fn pack(value: &[u8]) -> Result<Vec<u8>> {
-    check_length("value", value.len(), VALUE_BYTES_MAX)?;
-    Ok([&[FORMAT], value].concat())
-}
-
-pub(crate) fn unpack(stored: &[u8]) -> Result<&[u8]> {
-    stored.strip_prefix(&[FORMAT]).ok_or_else(unreadable)
-}
-
 /// A bucket of one app.
 #[derive(Clone)]
 pub(super) struct Bucket {
     pub(super) app: String,
-    prefix: String,
+    name: String,
 }
 
-/// The parts of an item's realm key.
+/// What an app calls one of its items.
+#[derive(Serialize, Deserialize)]
 pub(crate) struct ItemName {
     pub(crate) bucket: String,
     pub(crate) key: String,
-    position: u64,
 }
 
 /// Some keys of a bucket, and the position of the next one.
@@ -83,42 +85,44 @@ pub(super) struct KeyPage {
 impl Bucket {
     pub(super) fn new(app: &str, name: &str) -> Result<Self> {
         check_length("bucket's name", name.len(), BUCKET_BYTES_MAX)?;
-        let prefix = format!("{}{}/", items_prefix(app), utf8_percent_encode(name, ESCAPED));
-        Ok(Self { app: app.to_owned(), prefix })
+        Ok(Self { app: app.to_owned(), name: name.to_owned() })
     }
 
-    pub(super) fn realm_key(&self, key: &str) -> Result<String> {
+    pub(super) fn item(&self, key: &str) -> Result<ItemName> {
         check_length("key", key.len(), KEY_BYTES_MAX)?;
-        let hash = Hash::of(key.as_bytes()).0;
-        let position =
-            hash[..POSITION_BYTES].iter().fold(0_u64, |sum, byte| (sum << 8) | u64::from(*byte));
-        Ok(format!("{}{}", self.start_of(position), utf8_percent_encode(key, ESCAPED)))
+        Ok(ItemName { bucket: self.name.clone(), key: key.to_owned() })
     }
 
-    fn start_of(&self, position: u64) -> String {
-        format!("{}{position:0POSITION_DIGITS$x}-", self.prefix)
-    }
-
-    pub(super) fn get(&self, view: &View, key: &str) -> Result<Option<Vec<u8>>> {
-        let stored = kv::get(view, &self.realm_key(key)?)?;
-        stored.map(|stored| unpack(&stored.value).map(<[u8]>::to_vec)).transpose()
+    pub(super) fn get(&self, view: &View, sealer: &Sealer, key: &str) -> Result<Option<Vec<u8>>> {
+        let realm_key = self.item(key)?.realm_key(sealer, &self.app);
+        let Some(stored) = kv::get(view, &realm_key)? else { return Ok(None) };
+        SealedItem::parse(realm_key.as_bytes(), &stored.value)?.value(sealer).map(Some)
     }
 
     /// Lists `count` keys from the position `from`. Keys that share a position stay on one page.
-    pub(super) fn keys(&self, view: &View, from: u64, count: usize) -> Result<KeyPage> {
+    pub(super) fn keys(
+        &self,
+        view: &View,
+        sealer: &Sealer,
+        from: u64,
+        count: usize,
+    ) -> Result<KeyPage> {
         let mut page = KeyPage::default();
-        if from >> (8 * POSITION_BYTES) > 0 {
+        if from >> (4 * POSITION_DIGITS) > 0 {
             return Ok(page);
         }
+        let prefix = bucket_prefix(sealer, &self.app, &self.name);
+        let start = format!("{prefix}{from:0POSITION_DIGITS$x}");
         let mut last = None;
-        kv::each(view, &self.prefix, Some(&self.start_of(from)), |realm_key, _| {
-            let ItemName { key, position, .. } = ItemName::parse(&realm_key)?;
+        kv::each(view, &prefix, Some(&start), |realm_key, stored| {
+            let item = SealedItem::parse(&realm_key, &stored.value)?;
+            let position = item.position().ok_or_else(unreadable)?;
             if page.keys.len() >= count && last != Some(position) {
                 page.next = Some(position);
                 return Ok(ControlFlow::Break(()));
             }
             last = Some(position);
-            page.keys.push(key);
+            page.keys.push(item.name(sealer)?.key);
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(page)
@@ -126,17 +130,76 @@ impl Bucket {
 }
 
 impl ItemName {
-    pub(crate) fn parse(realm_key: &[u8]) -> Result<Self> {
-        let unescaped = |text: &str| percent_decode_str(text).decode_utf8().ok().map(String::from);
-        let parts = |text: &str| {
-            let (_, rest) = text.split_once("/@")?;
-            let (bucket, rest) = rest.split_once('/')?;
-            let (position, key) = rest.split_once('-')?;
-            let position = u64::from_str_radix(position, 16).ok()?;
-            Some(Self { bucket: unescaped(bucket)?, key: unescaped(key)?, position })
-        };
-        str::from_utf8(realm_key).ok().and_then(parts).ok_or_else(unreadable)
+    pub(super) fn realm_key(&self, sealer: &Sealer, app: &str) -> String {
+        with_hash(sealer, &bucket_prefix(sealer, app, &self.bucket), &self.key)
     }
+
+    /// An upper bound on what the item takes in a transaction, besides its value.
+    pub(super) fn transaction_bytes(&self) -> usize {
+        ITEM_OVERHEAD_BYTES + encode(self).len()
+    }
+
+    /// Returns the bytes to store at `realm_key`.
+    pub(super) fn seal(&self, sealer: &Sealer, realm_key: &str, value: &[u8]) -> Result<Vec<u8>> {
+        let name = sealer.seal(&format!("{NAME_CONTEXT}{realm_key}"), &encode(self))?;
+        let length = u16::try_from(name.len())
+            .map_err(|_| Error::internal("the name of an app's item is too long to store"))?;
+        let mut stored = vec![FORMAT];
+        stored.extend(length.to_be_bytes());
+        stored.extend(name);
+        stored.extend(sealer.seal(&format!("{VALUE_CONTEXT}{realm_key}"), value)?);
+        Ok(stored)
+    }
+}
+
+fn bucket_prefix(sealer: &Sealer, app: &str, bucket: &str) -> String {
+    with_hash(sealer, &items_prefix(app), bucket) + "/"
+}
+
+/// Appends a hash of `name`. It covers `prefix` too, so that one app's names reveal nothing about another's.
+fn with_hash(sealer: &Sealer, prefix: &str, name: &str) -> String {
+    let hash = sealer.hash_name(format!("{prefix}\0{name}").as_bytes());
+    format!("{prefix}{}", HEXLOWER.encode(&hash.0[..HASH_BYTES]))
+}
+
+/// An item as it is stored.
+pub(crate) struct SealedItem<'a> {
+    realm_key: &'a str,
+    name: &'a [u8],
+    value: &'a [u8],
+}
+
+impl<'a> SealedItem<'a> {
+    pub(crate) fn parse(realm_key: &'a [u8], stored: &'a [u8]) -> Result<Self> {
+        let [FORMAT, high, low, rest @ ..] = stored else { return Err(unreadable()) };
+        let length = usize::from(u16::from_be_bytes([*high, *low]));
+        let (name, value) = rest.split_at_checked(length).ok_or_else(unreadable)?;
+        let realm_key = str::from_utf8(realm_key).map_err(|_| unreadable())?;
+        Ok(Self { realm_key, name, value })
+    }
+
+    pub(crate) fn name(&self, sealer: &Sealer) -> Result<ItemName> {
+        let name = self.unseal(sealer, NAME_CONTEXT, self.name)?;
+        serde_json::from_slice(&name).map_err(|_| unreadable())
+    }
+
+    pub(crate) fn value(&self, sealer: &Sealer) -> Result<Vec<u8>> {
+        self.unseal(sealer, VALUE_CONTEXT, self.value)
+    }
+
+    fn unseal(&self, sealer: &Sealer, context: &str, sealed: &[u8]) -> Result<Vec<u8>> {
+        let plain = sealer.unseal(&format!("{context}{}", self.realm_key), sealed)?;
+        plain.map(|mut plain| std::mem::take(&mut *plain)).ok_or_else(unreadable)
+    }
+
+    fn position(&self) -> Option<u64> {
+        let (_, hash) = self.realm_key.rsplit_once('/')?;
+        u64::from_str_radix(hash.get(..POSITION_DIGITS)?, 16).ok()
+    }
+}
+
+pub(super) fn check_value(value: &[u8]) -> Result<()> {
+    check_length("value", value.len(), VALUE_BYTES_MAX)
 }
 
 fn check_length(thing: &str, bytes: usize, bytes_max: usize) -> Result<()> {
@@ -158,40 +221,49 @@ fn unreadable() -> Error {
 mod tests {
     use super::*;
     use althing_protocol::{capsules, limits};
+    use althing_test_host::TestHost;
+    use std::collections::BTreeSet;
 
-    #[test]
-    fn every_name_comes_back_from_a_key_inside_its_bucket() {
-        let names =
-            ["", "a", "A", "/", "a/", "a%2F", "../b", ".vdfs", "/@", "-", "\0", "é", "e\u{301}"];
-        for name in names {
-            for key in names {
-                let realm_key = Bucket::new("shop", name).unwrap().realm_key(key).unwrap();
-                let item = ItemName::parse(realm_key.as_bytes()).unwrap();
-                assert_eq!((item.bucket.as_str(), item.key.as_str()), (name, key));
-                assert!(realm_key.is_ascii() && capsules::attached(&realm_key).is_none());
-                for other in names {
-                    let prefix = Bucket::new("shop", other).unwrap().prefix;
-                    assert_eq!(realm_key.starts_with(&prefix), other == name);
-                }
-            }
+    async fn sealer() -> Sealer {
+        let node = TestHost::new(Vec::new()).with_capsules().node().await;
+        let capsules = node.capsules();
+        capsules.provide_keys().await.unwrap();
+        let view = node.realm.local_view();
+        capsules.sealer(&view).unwrap()
+    }
+
+    #[tokio::test]
+    async fn each_item_has_its_own_key_and_opens_only_there() {
+        let sealer = sealer().await;
+        let names = ["", "a", "A", "/", "a/", ".vdfs", "/@", "\0", "é", "e\u{301}"];
+        let mut positions = BTreeSet::new();
+        for (bucket, key) in names.into_iter().flat_map(|bucket| names.map(|key| (bucket, key))) {
+            let name = Bucket::new("shop", bucket).unwrap().item(key).unwrap();
+            let realm_key = name.realm_key(&sealer, "shop");
+            let stored = name.seal(&sealer, &realm_key, b"milk").unwrap();
+            assert!(capsules::attached(&realm_key).is_none() && capsules::split(&stored).is_none());
+
+            let item = SealedItem::parse(realm_key.as_bytes(), &stored).unwrap();
+            assert_eq!(encode(&item.name(&sealer).unwrap()), encode(&name));
+            assert_eq!(item.value(&sealer).unwrap(), b"milk");
+
+            let other_key = name.realm_key(&sealer, "diary");
+            let copy = SealedItem::parse(other_key.as_bytes(), &stored).unwrap();
+            assert!(copy.name(&sealer).is_err() && copy.value(&sealer).is_err());
+            assert!(positions.insert(item.position()) && positions.insert(copy.position()));
         }
     }
 
-    #[test]
-    fn the_longest_names_fit_into_a_realm_key() {
+    #[tokio::test]
+    async fn the_longest_names_stay_within_their_estimate() {
+        let sealer = sealer().await;
         let app = "a".repeat(limits::PROGRAM_ID_BYTES_MAX);
-        let bucket = Bucket::new(&app, &"/".repeat(BUCKET_BYTES_MAX)).unwrap();
-        assert!(
-            bucket.realm_key(&"/".repeat(KEY_BYTES_MAX)).unwrap().len() <= limits::KEY_BYTES_MAX
-        );
-        assert!(bucket.realm_key(&"a".repeat(KEY_BYTES_MAX + 1)).is_err());
+        let bucket = Bucket::new(&app, &"\0".repeat(BUCKET_BYTES_MAX)).unwrap();
+        let name = bucket.item(&"\0".repeat(KEY_BYTES_MAX)).unwrap();
+        let realm_key = name.realm_key(&sealer, &app);
+        let stored = name.seal(&sealer, &realm_key, b"").unwrap();
+        assert!(2 * realm_key.len() + stored.len() <= name.transaction_bytes());
+        assert!(bucket.item(&"a".repeat(KEY_BYTES_MAX + 1)).is_err());
         assert!(Bucket::new(&app, &"a".repeat(BUCKET_BYTES_MAX + 1)).is_err());
-    }
-
-    #[test]
-    fn no_value_is_stored_as_the_record_of_a_file() {
-        let record = b"\xffcapsule\x01\0\0\0\0";
-        assert!(capsules::split(record).is_some());
-        assert!(capsules::split(&pack(record).unwrap()).is_none());
     }
 }

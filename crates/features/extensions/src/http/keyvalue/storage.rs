@@ -6,9 +6,10 @@ use super::{
     layout::{self, Bucket, KeyPage},
     writer::{TOPIC, WriteCall, Writer},
 };
+use althing_capsules::{Capsules, Sealer};
 use althing_context::NodeContext;
 use althing_protocol::{Error, Result};
-use althing_realm::Freshness::Linearizable;
+use althing_realm::{Freshness::Linearizable, View};
 use std::sync::Arc;
 
 /// A key and its value.
@@ -17,19 +18,20 @@ pub(super) type Pair = (String, Vec<u8>);
 /// A node's access to the data of apps.
 pub(crate) struct Storage {
     node: NodeContext,
+    capsules: Arc<Capsules>,
     writer: Arc<Writer>,
 }
 
 impl Storage {
     /// Also starts to accept the writes of other members.
-    pub(crate) fn new(node: &NodeContext) -> Arc<Self> {
-        let writer = Writer::new(node.clone());
+    pub(crate) fn new(node: &NodeContext, capsules: &Arc<Capsules>) -> Arc<Self> {
+        let writer = Writer::new(node.clone(), Arc::clone(capsules));
         node.realm.offer_service(TOPIC, Arc::<Writer>::downgrade(&writer));
-        Arc::new(Self { node: node.clone(), writer })
+        Arc::new(Self { node: node.clone(), capsules: Arc::clone(capsules), writer })
     }
 
     pub(super) async fn get(&self, bucket: Bucket, key: String) -> Result<Option<Vec<u8>>> {
-        self.node.read(Linearizable, move |view| bucket.get(view, &key)).await
+        self.read(move |view, sealer| bucket.get(view, sealer, &key)).await
     }
 
     /// Reads all `keys` from one state. Their values may have `bytes_max` in total.
@@ -40,11 +42,11 @@ impl Storage {
         bytes_max: usize,
     ) -> Result<Vec<Option<Pair>>> {
         check_count(keys.len())?;
-        let pairs = self.node.read(Linearizable, move |view| {
+        let pairs = self.read(move |view, sealer| {
             let mut pairs = Vec::new();
             let mut bytes = 0;
             for key in keys {
-                let value = bucket.get(view, &key)?;
+                let value = bucket.get(view, sealer, &key)?;
                 bytes += value.as_ref().map_or(0, Vec::len);
                 if bytes > bytes_max {
                     return Err(Error::invalid(format!(
@@ -60,12 +62,13 @@ impl Storage {
 
     pub(super) async fn list(&self, bucket: Bucket, cursor: Option<u64>) -> Result<KeyPage> {
         let from = cursor.unwrap_or(0);
-        self.node.read(Linearizable, move |view| bucket.keys(view, from, CALL_KEYS_MAX)).await
+        self.read(move |view, sealer| bucket.keys(view, sealer, from, CALL_KEYS_MAX)).await
     }
 
     pub(super) async fn set(&self, bucket: Bucket, pairs: Vec<Pair>) -> Result<()> {
         check_count(pairs.len())?;
-        let set = |(key, value): Pair| item(&bucket, &key, ItemChange::Set(layout::pack(&value)?));
+        pairs.iter().try_for_each(|(_, value)| layout::check_value(value))?;
+        let set = |(key, value): Pair| item(&bucket, &key, ItemChange::Set(value));
         let writes = pairs.into_iter().map(set).collect::<Result<_>>()?;
         self.write(&bucket, writes).await.map(drop)
     }
@@ -83,6 +86,14 @@ impl Storage {
         count.ok_or_else(|| Error::internal("an increment returned no count"))
     }
 
+    async fn read<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&View, &Sealer) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let capsules = Arc::clone(&self.capsules);
+        self.node.read(Linearizable, move |view| work(view, &capsules.sealer(view)?)).await
+    }
+
     /// Makes `writes` in order, in as many transactions as they need.
     async fn write(&self, bucket: &Bucket, mut writes: Vec<ItemWrite>) -> Result<Count> {
         let mut count = None;
@@ -98,7 +109,7 @@ impl Storage {
 }
 
 fn item(bucket: &Bucket, key: &str, change: ItemChange) -> Result<ItemWrite> {
-    Ok(ItemWrite { realm_key: bucket.realm_key(key)?, change })
+    Ok(ItemWrite { name: bucket.item(key)?, change })
 }
 
 fn check_count(keys: usize) -> Result<()> {
@@ -130,7 +141,8 @@ mod tests {
             let extensions = node.add(|it| Extensions::new(it, &capsules, cache, lease_ttl));
             Arc::clone(&extensions.storage)
         };
-        let members = nodes.iter().map(storage).collect();
+        let members: Vec<_> = nodes.iter().map(storage).collect();
+        members[0].capsules.provide_keys().await.unwrap();
         (nodes, members)
     }
 
@@ -158,6 +170,32 @@ mod tests {
         for member in &members {
             assert_eq!(member.get(bucket(), "n".into()).await.unwrap().unwrap(), b"384");
         }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_log_shows_no_name_or_value_and_a_rotation_loses_none() {
+        let (nodes, members) = cluster(2).await;
+        let storage = &members[1];
+        let diary = || Bucket::new("shop", "hidden-bucket").unwrap();
+        let from = nodes[0].realm.local_view().applied().index;
+        storage.set(diary(), vec![("hidden-key".into(), b"hidden-value".to_vec())]).await.unwrap();
+        storage.increment(diary(), "hidden-count".into(), 123_456_789_000).await.unwrap();
+        nodes[0].call("action:keys.rotate.v1", serde_json::json!({})).await;
+
+        let count = storage.increment(diary(), "hidden-count".into(), 1).await;
+        assert_eq!(count, Ok(123_456_789_001));
+        let value = storage.get(diary(), "hidden-key".into()).await.unwrap();
+        assert_eq!(value.unwrap(), b"hidden-value");
+        let mut keys = storage.list(diary(), None).await.unwrap().keys;
+        keys.sort();
+        assert_eq!(keys, ["hidden-count", "hidden-key"]);
+
+        let mut log = String::new();
+        for logged in nodes[0].realm.entries(from, 1_000, 1 << 20).await.unwrap() {
+            log.push_str(&String::from_utf8_lossy(&logged.entry.unwrap_or_default()));
+        }
+        assert!(log.contains(&layout::items_prefix("shop")));
+        assert!(!log.contains("hidden") && !log.contains("123456789"));
     }
 
     /// Commits each write, and loses the answer.

@@ -6,9 +6,10 @@
 
 use super::batch::{Batch, BatchSize, Count, ItemWrite};
 use crate::record::{decode, encode};
+use althing_capsules::Capsules;
 use althing_context::NodeContext;
 use althing_protocol::{Error, Kind, Result, sys, v1};
-use althing_realm::{Freshness, PeerService};
+use althing_realm::{Freshness, PeerService, blocking};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
@@ -39,13 +40,14 @@ struct WaitingCall {
 
 pub(super) struct Writer {
     node: NodeContext,
+    capsules: Arc<Capsules>,
     /// An app has an entry for as long as a task is draining it.
     queues: Mutex<HashMap<String, Vec<WaitingCall>>>,
 }
 
 impl Writer {
-    pub(super) fn new(node: NodeContext) -> Arc<Self> {
-        Arc::new(Self { node, queues: Mutex::default() })
+    pub(super) fn new(node: NodeContext, capsules: Arc<Capsules>) -> Arc<Self> {
+        Arc::new(Self { node, capsules, queues: Mutex::default() })
     }
 
     /// Commits `call` at most once.
@@ -120,15 +122,20 @@ impl Writer {
     async fn commit(&self, app: &str, calls: Arc<[Vec<ItemWrite>]>) -> Result<Vec<Result<Count>>> {
         // The conditions detect a stale view, so the first attempt need not ask the other voters.
         let mut read = Freshness::Local;
+        // Like the realm when it applies one, plan a lone small write without a switch of threads.
+        let is_small =
+            matches!(&*calls, [writes] if matches!(&writes[..], [write] if write.is_small()));
         for _ in 0..ATTEMPTS_MAX {
             let app = app.to_owned();
             let calls = Arc::clone(&calls);
-            let planned = self.node.read(read, move |view| {
-                let mut batch = Batch::new(view, &app)?;
+            let capsules = Arc::clone(&self.capsules);
+            let view = self.node.realm.view(read).await?;
+            let plan = move || -> Result<_> {
+                let mut batch = Batch::new(&view, capsules.sealer(&view)?, &app)?;
                 let results: Vec<_> = calls.iter().map(|writes| batch.add(writes)).collect();
                 Ok((results, batch.finish().map(|transaction| sys::txn(&transaction.message()))))
-            });
-            let (results, transaction) = planned.await?;
+            };
+            let (results, transaction) = if is_small { plan()? } else { blocking(plan).await? };
             let is_final = match transaction {
                 Some(transaction) => self.submit(transaction).await?,
                 None => read == Freshness::Linearizable,

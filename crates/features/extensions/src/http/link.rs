@@ -102,11 +102,11 @@ impl AppProgram {
     ) -> Result<Self> {
         let component = linked.component();
         let handler = Handler::of(component).ok_or_else(|| {
-        Error::invalid(
-            "exports neither wasi:http/incoming-handler@0.2 nor althing:extension/requests; add a \
-                 handler for requests, or remove [http] from the manifest",
-        )
-    })?;
+            Error::invalid(
+                "exports neither wasi:http/incoming-handler@0.2 nor althing:extension/requests; \
+                 add a handler for requests, or remove [http] from the manifest",
+            )
+        })?;
         Ok(Self {
             hash,
             clock,

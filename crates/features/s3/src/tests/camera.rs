@@ -290,6 +290,7 @@ async fn a_key_shares_its_directory_with_no_other_sender() {
         assert_eq!(send(device, key).await.unwrap_err().kind, Kind::Denied, "{device:?} {key}");
     }
     call.capsules.revoke_phone(call.context.caller.key, "pixel").await.unwrap();
-    send(None, "own/d.jpg").await.unwrap();
-    assert_eq!(server.shown_to(OWNER, "").await, ["a.jpg", "own/b.jpg", "own/d.jpg"]);
+    assert_eq!(send(None, "own/d.jpg").await.unwrap_err().kind, Kind::Denied);
+    send(None, "new/d.jpg").await.unwrap();
+    assert_eq!(server.shown_to(OWNER, "").await, ["a.jpg", "new/d.jpg", "own/b.jpg"]);
 }

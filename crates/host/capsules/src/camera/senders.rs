@@ -21,9 +21,8 @@ impl Memory<'_> {
         for camera in self.cameras.folders.iter().filter(|it| it.contains(path)) {
             if self.has_rival(camera, client, directory)? {
                 return Err(Error::denied(format!(
-                    "file {path} was not stored: another device sends to {directory}, and an S3 app can mistake \
-                     another's photo for its own; send to a folder of your own, or revoke the other device, which \
-                     `althing camera list` shows"
+                    "file {path} was not stored: another device has sent photos to {directory}, and an S3 app can \
+                     mistake another's photo for its own; send to a folder of your own"
                 )));
             }
         }
@@ -37,10 +36,14 @@ impl Memory<'_> {
     fn has_rival(&self, camera: &Camera, client: &SyncClient, directory: &str) -> Result<bool> {
         let prefix = self.senders_prefix(camera, directory);
         let own = self.client_id(camera, &client.identity());
+        if !client.is_phone() {
+            // A revoked sender counts too, because its files are still there.
+            return Ok(kv::below(self.view, &prefix)?.into_iter().any(|(id, _)| id != own));
+        }
         for (id, _) in self.clients(camera)? {
             if id != own
                 && kv::revision(self.view, &format!("{prefix}{id}"))? > 0
-                && (!client.is_phone() || self.phone_state(camera, &id)?.is_none())
+                && self.phone_state(camera, &id)?.is_none()
             {
                 return Ok(true);
             }

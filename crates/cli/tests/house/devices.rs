@@ -219,8 +219,13 @@ async fn household_role_cannot_read_a_private_series_or_its_title() {
     house.says("automation set scales --series bath/scales/weight --above 70 --on 'mqtt a b'");
     house.says("token new ben --role household --out ben");
     assert!(house.says("--token-file ben ops call query:title.list.v1 {}").contains("Gewicht"));
+    let set_room = r#"ops call action:title.set_room.v1 '{"id":"bath/scales","room":"Sauna"}'"#;
+    house.says(set_room);
+    assert!(house.says("--token-file ben ops call query:title.list.v1 {}").contains("Sauna"));
     house.says("private add /readings/bath/scales local");
 
+    assert!(!house.says("--token-file ben ops call query:title.list.v1 {}").contains("Sauna"));
+    assert_ne!(house.run(&format!("--token-file ben {set_room}")).code, 0);
     assert!(!house.says("--token-file ben ops call query:title.list.v1 {}").contains("Gewicht"));
     let key = "/.althing/nodes/automations/scales";
     let refused = house.run(&format!("--token-file ben kv get {key}"));

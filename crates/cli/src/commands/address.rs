@@ -110,7 +110,10 @@ fn in_words(shown: &AddressShown) -> String {
     }));
     let mut paragraphs = vec![fields(&pairs)];
     paragraphs.extend(shown.dns_name.as_ref().map(|name| {
-        format!("The router's DNS must give the addresses of these members for {name}.")
+        format!(
+            "The router's DNS must give the addresses of these members for {name}. Each app needs \
+             such an entry too; `althing app list` shows their names."
+        )
     }));
     paragraphs.extend(shown.silence.as_ref().map(|why| {
         format!("This machine does not answer for {}: {}.", shown.name, printable(why))

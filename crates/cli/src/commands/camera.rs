@@ -56,8 +56,11 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::List => {
             let all = remote.send(CAMERA_LIST, &Nothing {}).await?;
             let rows = all.folders.iter().map(row);
-            let none = "no camera folders; add one with `althing camera add FOLDER`";
-            context.out.show(&all, || table(&["FOLDER", "LAST CONNECTED"], rows, none))
+            let none =
+                "no camera folders that you can see; add one with `althing camera add FOLDER`";
+            context.out.show(&all, || table(&["FOLDER", "LAST CONNECTED"], rows, none))?;
+            context.out.note("other people's private camera folders are not listed");
+            Ok(())
         }
         Command::Remove { folder } => {
             let input = CameraFolderInput { folder };

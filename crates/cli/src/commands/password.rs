@@ -78,6 +78,9 @@ async fn create(context: &Context, input: &PasswordCreateInput) -> Outcome {
     if created.is_replacement {
         context.out.note(&format!("the earlier password of {} no longer works", input.device));
     }
+    if let Some(advice) = &created.advice {
+        context.out.note(&printable(advice));
+    }
     if created.url.starts_with("http://") {
         context.out.note(ONLY_HERE);
     }

@@ -11,6 +11,7 @@ use super::{
     titles::{self, Known},
 };
 use crate::{prelude::*, values};
+use althing_context::container::is_in_container;
 use althing_node::{
     api::{TOKEN_CREATE, TOKEN_LIST, TOKEN_REVOKE, TitleKind, TokenInput},
     outputs::tokens::Listed,
@@ -19,7 +20,7 @@ use althing_operations::presets;
 use althing_protocol::SYS;
 use std::{
     fs::OpenOptions,
-    io::Write as _,
+    io::{self, Write as _},
     os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
     time::Duration,
@@ -288,7 +289,11 @@ fn write_out_file(args: &New, token: &str, output: &mut Value) -> Result<()> {
     write_secret(path, token).map_err(|error| {
         Error::new(
             error.kind,
-            format!("{}; no token was made; name a new file with --out", error.message),
+            format!(
+                "{}; no token was made; name a new file with --out, or leave that out to print \
+                 the token",
+                error.message
+            ),
         )
     })?;
     output["token"] = Value::Null;
@@ -307,8 +312,18 @@ fn key_and_token(args: &New, key: &str, token: &str) -> String {
 /// Creates a file that only its owner can access. Never overwrites.
 pub(super) fn write_secret(path: &Path, secret: &str) -> Result<()> {
     let opened = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    let mut file = opened.map_err(|e| values::file_error(path, &e))?;
+    let mut file = opened.map_err(|e| creation_error(path, &e, is_in_container()))?;
     writeln!(file, "{secret}").map_err(|e| values::file_error(path, &e))
+}
+
+fn creation_error(path: &Path, cause: &io::Error, is_in_container: bool) -> Error {
+    let mut error = values::file_error(path, cause);
+    let is_closed =
+        matches!(cause.kind(), io::ErrorKind::ReadOnlyFilesystem | io::ErrorKind::PermissionDenied);
+    if is_in_container && is_closed {
+        error.message += "; in a container, the file must be on a volume, such as /data";
+    }
+    error
 }
 
 async fn list(context: &Context) -> Outcome {
@@ -337,4 +352,18 @@ async fn list(context: &Context) -> Outcome {
             })
             .or("no tokens")
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_read_only_container_points_to_its_volume() {
+        let cause = io::Error::from(io::ErrorKind::ReadOnlyFilesystem);
+        for is_in_container in [true, false] {
+            let error = creation_error(Path::new("ann.token"), &cause, is_in_container);
+            assert_eq!(error.message.contains("/data"), is_in_container);
+        }
+    }
 }

@@ -97,6 +97,7 @@ fn a_private_camera_folder_shows_others_nothing() {
     house.says(&format!("{AS_ANN} file put roll /ann/secret"));
     assert!(house.says(&format!("{AS_ANN} camera list")).contains("secret"));
     assert!(!house.says("camera list").contains("secret"));
+    house.ends("camera list", 0, "private camera folders are not listed");
     let records = house.says("kv list /.althing/nodes/camera/ --all");
     assert!(records.contains("/contents/"), "{records}");
     assert!(!records.contains("secret") && !records.contains("kept"), "{records}");

@@ -2,7 +2,7 @@
 
 use crate::certificates::is_home;
 use crate::names::{LABEL_BYTES_MAX, LOCAL, is_label};
-use crate::{Directory, Names};
+use crate::{Directory, Member, Names};
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
@@ -64,6 +64,25 @@ impl Directory {
     /// Whether this member answers mDNS questions.
     pub fn is_answering(&self) -> bool {
         self.members.iter().any(|member| Some(member.id) == self.me && member.answers())
+    }
+
+    /// Says what makes `host` lead to `app`, if it derives from a name of the realm and no member answers for it.
+    pub fn app_advice(&self, app: &str, host: &str) -> Option<String> {
+        if !self.names.hosts_of_app(app).iter().any(|own| own == host) {
+            return None;
+        }
+        if !host.ends_with(LOCAL) {
+            return Some(format!(
+                "{host} needs its own entry in the router's DNS, with the members' addresses"
+            ));
+        }
+        (!self.members.iter().any(Member::answers)).then(|| {
+            format!(
+                "no member answers for {host}; `althing address` says why. To use the router's DNS instead, add \
+                 house.lan and {}.lan there with the members' addresses, and run `althing address set house.lan`",
+                shortened(format!("{app}-house"))
+            )
+        })
     }
 
     /// The hosts of all apps at this member, including the spare ones and `LABEL.localhost`.

@@ -121,6 +121,19 @@ impl Directory {
             .or_else(|| Some(self.members.first()?.address.clone()))
     }
 
+    /// Says how to get an address that survives a failure, if `origin` leads to only one of several members.
+    pub fn failover_advice(&self, origin: &str) -> Option<String> {
+        let member = self.members.iter().find(|member| member.url() == origin)?;
+        (self.members.len() > 1 && self.names.dns.is_none()).then(|| {
+            format!(
+                "{origin} is the address of member {}, so a device that uses it stops while that machine is down. \
+                 For a shared address, add a name with every member's address to the router's DNS, run \
+                 `althing address set NAME`, and use that name on the device",
+                member.id
+            )
+        })
+    }
+
     /// Returns the `HOST:PORT` for S3 clients.
     pub(crate) fn s3_address(&self) -> Option<String> {
         let mut members = self.members.iter();
@@ -235,5 +248,25 @@ mod tests {
         let hosts = house.app_hosts();
         assert_eq!(hosts, ["pi.localhost", "shop-home.local", "shop.localhost"]);
         assert!(!hosts.iter().any(|host| house.is_origin(host, 3000)));
+    }
+
+    #[test]
+    fn an_app_host_that_nobody_answers_for_comes_with_advice() {
+        let mut house = house(&[3000]);
+        assert_eq!(house.app_advice("warm", "warm-home.local"), None);
+        house.members[0].presence = None;
+        assert!(house.app_advice("warm", "warm-home.local").unwrap().contains("warm-house.lan"));
+        assert_eq!(house.app_advice("warm", "warm.localhost"), None);
+        house.names.dns = Some("attic.lan".into());
+        assert!(house.app_advice("warm", "warm-attic.lan").unwrap().contains("its own entry"));
+    }
+
+    #[test]
+    fn the_address_of_one_among_several_members_comes_with_advice() {
+        let first = "https://10.0.0.1:3000";
+        assert_eq!(house(&[3000]).failover_advice(first), None);
+        let house = house(&[3000; 3]);
+        assert!(house.failover_advice(first).unwrap().contains("member 1"));
+        assert_eq!(house.failover_advice("https://home.local:3000"), None);
     }
 }

@@ -38,6 +38,9 @@ pub struct AppListed {
     /// Whether an owner has disabled it, so that it turns visitors away.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_disabled: bool,
+    /// What makes the address work, if no member answers for its host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
 }
 
 /// An app to open as the caller.
@@ -62,6 +65,9 @@ pub struct AppOpenInput {
 pub struct AppOpened {
     /// Works once, within a minute. Whoever opens it visits the app as the caller.
     pub url: String,
+    /// What makes the address work, if no member answers for its host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
 }
 
 /// A webhook to create.

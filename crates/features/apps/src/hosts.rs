@@ -51,7 +51,7 @@ pub struct AppHost {
 /// An origin, displayed as browsers send it.
 pub(crate) struct Origin {
     pub(crate) is_encrypted: bool,
-    host: String,
+    pub(crate) host: String,
     port: u16,
 }
 

@@ -75,12 +75,14 @@ async fn list(apps: Arc<Apps>, context: Context, _: Nothing) -> Result<AppList> 
     let mut listed = Vec::new();
     for app in &apps.all(context.read).await? {
         if may_visit(&apps.node.realm, &context.caller.key, &app.name)? {
+            let origin = apps.site.app_origin(&directory, &app.name, None)?;
             listed.push(AppListed {
                 name: app.name.clone(),
                 title: app.http.title.clone().unwrap_or_else(|| app.name.clone()),
                 description: app.description.clone(),
-                url: format!("{}/", apps.site.app_origin(&directory, &app.name, None)?),
+                url: format!("{origin}/"),
                 is_disabled: app.is_disabled,
+                advice: directory.app_advice(&app.name, &origin.host),
             });
         }
     }
@@ -105,7 +107,10 @@ async fn open(apps: Arc<Apps>, context: Context, input: AppOpenInput) -> Result<
     };
     let visitor = Visitor::new(&context.caller, &app.name, app.installation);
     let ticket = apps.sessions.issue_ticket(visitor, landing).await?;
-    Ok(AppOpened { url: format!("{origin}{SIGN_IN}?ticket={ticket}") })
+    Ok(AppOpened {
+        url: format!("{origin}{SIGN_IN}?ticket={ticket}"),
+        advice: directory.app_advice(&app.name, &origin.host),
+    })
 }
 
 async fn sign_out(apps: Arc<Apps>, context: Context, _: Nothing) -> Result<Nothing> {

@@ -50,6 +50,9 @@ pub struct PasswordCreated {
     pub is_private: bool,
     /// Whether the device had a password, which has now ended.
     pub is_replacement: bool,
+    /// How to get an address that survives a failure, if this one depends on a single member.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
 }
 
 /// The caller's passwords. An owner sees everybody's.

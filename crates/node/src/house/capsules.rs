@@ -139,10 +139,12 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Problem> {
         Problem::new(
             "capsules-full",
             "This machine cannot store more files",
-            "Its disk is nearly full, and too few other machines have room to take its place.",
-            "Add a machine, or give this one more room. Or remove files that you do not need, and empty the trash.",
+            "Its free space is down to the reserve that files may not use, 1 GiB by default, and too few \
+             other machines have room to take its place.",
+            "Add a machine, or give this one more room. Or remove files that you do not need, and empty the trash. \
+             On a small disk, lower the reserve: it is capsules.reserve_bytes plus twice data.disk_low_water_bytes.",
         )
-        .command("althing file gc")
+        .command("althing file status")
     });
     let known = report.needs_rotation.then(|| {
         Problem::new(
@@ -167,4 +169,16 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Problem> {
     [report.is_other_disk.then(other_disk), locked, lost, damaged, degraded, full, cut, known]
         .into_iter()
         .flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_machine_names_the_reserve() {
+        let report = Report { full: true, paths: 1, ..Report::default() };
+        let problem = problems(&report).next().unwrap();
+        assert!(problem.remedy.contains("capsules.reserve_bytes"), "{problem:?}");
+    }
 }

@@ -55,5 +55,9 @@ async fn list(context: &Context) -> Outcome {
             .column("ADDRESS", |app| if app.is_disabled { "(disabled)" } else { app.url.as_str() })
             .column("DESCRIPTION", |app| preview(app.description.as_bytes(), DESCRIPTION_CHARS_MAX))
             .or("no apps that you may open; an owner can install one, or let you in to one")
-    })
+    })?;
+    for advice in list.apps.iter().filter_map(|app| app.advice.as_ref()) {
+        context.out.note(&printable(advice));
+    }
+    Ok(())
 }

@@ -38,6 +38,9 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     context.refuse_key("sign-ins to apps")?;
     let opened = sign_in_address(&context.remote().await?, &args.name, args.path).await?;
     context.out.show(&opened, || printable(&opened.url).into_owned())?;
+    if let Some(advice) = &opened.advice {
+        context.out.note(&printable(advice));
+    }
     let wants_browser = !args.print && !context.out.json() && stdout().is_terminal();
     if wants_browser && has_desktop() && start_browser(&opened.url).await {
         context.out.note("your browser is opening this address; for another browser, use --print");

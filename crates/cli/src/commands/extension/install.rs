@@ -26,6 +26,7 @@ use althing_ocr::{
     Models,
     api::{ListModelsInput, MODELS_LIST},
 };
+use althing_protocol::Cause;
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
@@ -117,7 +118,18 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     }
     let remote = connect(context).await?;
     let package = args.files.package(context.out, &args.source).await?;
-    conclude(&remote, &bring(&remote, &package, &args.access, &args.choices).await?).await
+    let brought = bring(&remote, &package, &args.access, &args.choices).await;
+    conclude(&remote, &brought.map_err(explain_denial)?).await
+}
+
+/// The realm names only the first grant that is missing, but an installation needs several.
+fn explain_denial(mut error: Error) -> Error {
+    if error.is(Cause::OwnersOnly) {
+        error.message += ". Only owners install extensions, and they need sys/delete too. \
+                          To make a token with '*/*' an owner, run: \
+                          althing grant NAME 'sys/put|delete' --prefix /.althing";
+    }
+    error
 }
 
 fn describe(context: &Context, package: &Package) -> Outcome {
@@ -246,4 +258,16 @@ pub(super) async fn conclude(remote: &Remote, extension: &Extension) -> Outcome 
         format!("{}\n{}", status(extension), addresses.details(extension))
     })?;
     verdict(extension.staged.is_none())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_denial_names_both_grants_of_an_owner() {
+        let message = |cause: Cause| explain_denial(Error::denied("no").because(cause)).message;
+        assert!(message(Cause::OwnersOnly).contains("sys/put|delete"));
+        assert_eq!(message(Cause::PrivateFolder), "no");
+    }
 }

@@ -7,6 +7,7 @@ use crate::{
     shipped::ShippedPackages,
     signature,
 };
+use althing_context::container::is_in_container;
 use althing_packaging::{Project, WebHandler};
 use std::{
     fs,
@@ -30,6 +31,10 @@ pub(super) struct Files {
 impl Files {
     /// Resolves `source` to a package, building it if needed.
     pub(super) async fn package(&self, out: Output, source: &Path) -> Result<Package> {
+        self.read(out, source).await.map_err(|error| explain_missing(error, source))
+    }
+
+    async fn read(&self, out: Output, source: &Path) -> Result<Package> {
         let file = match prebuilt_app(source) {
             Some(file) => file,
             None => component(out, ShippedPackages::EXTENSIONS, source).await?,
@@ -41,6 +46,17 @@ impl Files {
         package.signature = signature::find(&file, self.signature.as_deref(), package.claim())?;
         Ok(package)
     }
+}
+
+/// Adds the remedy for a package that was piped in, or that lies outside the command's container.
+fn explain_missing(mut error: Error, source: &Path) -> Error {
+    let is_piped = matches!(source.to_str(), Some("-" | "/dev/stdin"));
+    if error.kind == Kind::NotFound && (is_piped || is_in_container()) {
+        error.message += ". A package has several files, so it cannot be piped in. If the node is in a container, \
+                          run this command outside it with an owner's token: see \"Install an app\" in \
+                          docs/operate/container.md";
+    }
+    error
 }
 
 /// Finds the only standard web app in a folder that has a manifest, but is no project that we can build.
@@ -74,5 +90,13 @@ mod tests {
         assert_eq!(prebuilt_app(dir.path()), Some(file));
         fs::write(dir.path().join("two.wasm"), standard()).unwrap();
         assert_eq!(prebuilt_app(dir.path()), None);
+    }
+
+    #[test]
+    fn a_piped_package_points_to_the_manual() {
+        for source in ["-", "/dev/stdin"] {
+            let error = explain_missing(Error::not_found("not found"), Path::new(source));
+            assert!(error.message.contains("container.md"), "{error}");
+        }
     }
 }

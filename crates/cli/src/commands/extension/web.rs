@@ -32,8 +32,12 @@ impl Addresses {
         poll(POLL_INTERVAL, ROUTE_WAIT, ask, is_routed).await.unwrap_or_default()
     }
 
+    fn app(&self, extension: &Extension) -> Option<&AppListed> {
+        self.0.iter().find(|app| app.name == extension.name)
+    }
+
     fn url(&self, extension: &Extension) -> Option<&str> {
-        self.0.iter().find(|app| app.name == extension.name).map(|app| app.url.as_str())
+        self.app(extension).map(|app| app.url.as_str())
     }
 
     /// Returns `extension` for `--json`, with the `url` of an app.
@@ -59,6 +63,8 @@ impl Addresses {
         let visitors = ["owners"].into_iter().chain(extension.visitors.iter().map(String::as_str));
         let mut pairs = Vec::new();
         pairs.extend(self.url(extension).map(|url| ("address", url.to_owned())));
+        let advice = self.app(extension).and_then(|app| app.advice.clone());
+        pairs.extend(advice.map(|advice| ("note", advice)));
         pairs.push(("visitors", visitors.collect::<Vec<_>>().join(", ")));
         if !http.hooks.is_empty() {
             let paths = http.hooks.join(", ");

@@ -66,6 +66,7 @@ fn members_manage_only_their_own_passwords_and_guests_have_none() {
     refuses(&house, "--token-file ben password revoke laptop --person ann", "no password");
     assert_eq!(status(&laptop, "GET /docs/a"), 200);
     assert_eq!(house.json("password list")["passwords"][0]["person"], "ann");
+    refuses(&house, "password revoke tablet", "--person NAME");
     house.says("password revoke laptop --person ann");
     assert_eq!(status(&laptop, "GET /docs/a"), 401);
 

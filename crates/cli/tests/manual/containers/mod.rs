@@ -55,6 +55,10 @@ fn three_containers_form_a_realm_and_replacing_one_loses_nothing() {
     let signed_in = nas.follow(PAGE, "Sign in");
     assert!(signed_in.contains(&format!("{}/#token=", nas.url())), "{signed_in}");
     let token = word_after(&signed_in, "/#token=");
+    nas.follow(PAGE, "Install an app");
+    let installer = format!("{} --token-file installer.token", present_binary().display());
+    nas.says(&format!("{installer} kv put /.althing/trial yes"));
+    nas.says(&format!("{installer} kv delete /.althing/trial"));
     for host in [&mut attic, &mut desk] {
         host.follow(PAGE, "Load the image");
         host.invitation = word_after(&nas.follow(PAGE, "Add a machine"), "althing join").into();

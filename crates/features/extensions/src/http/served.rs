@@ -78,7 +78,7 @@ impl Served {
                     return Err(Fault::unavailable("the app was removed, or the node is shutting down"));
                 }
                 () = sleep(ANSWER_WAIT_MAX) => {
-                    return Err(Fault::unavailable("this node is still compiling the app"));
+                    return Err(Fault::starting());
                 }
             }
         }

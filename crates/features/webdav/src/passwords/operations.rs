@@ -114,6 +114,7 @@ async fn create(
         url: format!("{origin}/dav{path}/"),
         is_private: folder.as_ref().is_some_and(|it| is_private(&grants, it.as_bytes(), now_us)),
         is_replacement: replaced.is_some(),
+        advice: passwords.address.directory().failover_advice(&origin),
         folder,
     })
 }
@@ -183,9 +184,12 @@ async fn revoke(
     let revoked: Vec<_> = snapshot.passwords.iter().filter(is_meant).collect();
     let Some(first) = revoked.first() else {
         // The input is not repeated, since it may be the password.
-        return Err(Error::not_found(
-            "you manage no password of that device and person; `althing password list` shows them",
-        ));
+        return Err(Error::not_found(if manages_all && input.person.is_none() {
+            "you have no password for that device; if it is another person's, add --person NAME. \
+             `althing password list` shows them"
+        } else {
+            "you manage no password of that device and person; `althing password list` shows them"
+        }));
     };
     passwords.store.commit(snapshot.removing(&revoked)).await?;
     for password in &revoked {

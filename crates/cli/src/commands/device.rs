@@ -73,7 +73,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         Command::List => return list(remote).await,
         Command::Switch(args) => return switch::run(remote, args).await,
         Command::Show(device) => remote.answer(SWITCH_SHOW, &named(device).await?).await?,
-        Command::Release(device) => remote.answer(SWITCH_RELEASE, &named(device).await?).await?,
+        Command::Release(device) => {
+            let device = remote.answer(SWITCH_RELEASE, &named(device).await?).await?;
+            remote.out.note(&after_release(&device));
+            device
+        }
         Command::Safe { device, state, by_hand } => {
             let device = name_safe_state(remote, &device.device, state, by_hand).await?;
             if device.safe != Some(SafeState::None) {
@@ -87,6 +91,15 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     let titles = titles::all(remote).await?;
     remote.out.show(&device, || in_words(&device, &titles))
+}
+
+fn after_release(device: &DeviceShown) -> String {
+    let name = &device.name;
+    match device.desired {
+        Some(state) if device.reported == state.to_string() => format!("{name} stays {state}"),
+        Some(state) => format!("{name} will now be switched {state}"),
+        None => format!("{name} stays as it is"),
+    }
 }
 
 async fn find(remote: &Remote, typed: &str) -> Result<Switch> {

@@ -45,7 +45,7 @@ const OPERATIONS: &[(&str, &str, &str)] = &[
     ("query:events.subscribe.v1", "Subscribe", "EventPage"),
     ("action:alarm.notify.v1", "Notify", "Nothing"),
     ("action:mqtt.publish.v1", "PublishMqtt", "Nothing"),
-    ("action:switch.demand.v1", "Demand", "Nothing"),
+    ("action:switch.demand.v1", "Demand", "Demanded"),
 ];
 
 /// Fields omitted from the SDK: client-side signing, since the node signs for extensions, and leases, which extensions

@@ -3,6 +3,7 @@
 pub use crate::{
     device::{
         Position, SafeState,
+        answer::DeviceDemanded,
         operations::{DeviceDemandInput, DeviceInput, DeviceSetInput, DeviceSwitchInput},
         shown::{DeviceExtension, DeviceList, DeviceRule, DeviceShown},
     },
@@ -39,4 +40,4 @@ pub const SWITCH_TURN: Op<DeviceSwitchInput, DeviceShown> = Op::new("action:swit
 /// Returns a device to automatic control.
 pub const SWITCH_RELEASE: Op<DeviceInput, DeviceShown> = Op::new("action:switch.release.v1");
 /// Records an extension's demand on a device.
-pub const SWITCH_DEMAND: Op<DeviceDemandInput, Nothing> = Op::new("action:switch.demand.v1");
+pub const SWITCH_DEMAND: Op<DeviceDemandInput, DeviceDemanded> = Op::new("action:switch.demand.v1");

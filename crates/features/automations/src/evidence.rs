@@ -78,6 +78,14 @@ impl Evidence {
         new
     }
 
+    /// Lowers every fresh series to `trust`, until its next fresh value.
+    pub(crate) fn demote(&mut self, trust: Trust) {
+        let sides = self.0.trigger.values_mut().chain(self.0.condition.values_mut());
+        for side in sides.filter(|side| side.trust == Trust::Fresh) {
+            side.trust = trust;
+        }
+    }
+
     /// Whether this series of the trigger was last seen beyond the limit.
     pub(crate) fn is_met(&self, series: &str) -> Option<bool> {
         self.0.trigger.get(series).map(|side| side.is_met)

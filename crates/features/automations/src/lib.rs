@@ -25,6 +25,7 @@ mod evidence;
 mod history;
 mod operations;
 mod problems;
+mod recovery;
 mod rule;
 mod runner;
 mod sensor;

@@ -164,7 +164,9 @@ impl Sensor {
             _ if is_guarded && observed == Observation::Unknown => Observation::Silent,
             _ => observed,
         };
-        Ok(Sample { observation, is_undated: reading.is_some_and(|reading| reading.undated) })
+        let is_undated =
+            reading.is_some_and(|it| it.undated || scene.wiring.recovery.is_after(it.time_us));
+        Ok(Sample { observation, is_undated })
     }
 }
 

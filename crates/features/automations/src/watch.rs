@@ -45,6 +45,8 @@ struct Term<'a> {
     sensors: BTreeMap<String, Sensors>,
     device_changes: Changes<'a, Device>,
     controller: Controller,
+    /// Whether the requests from before the last recovery have been ended.
+    is_settled: bool,
     /// Present while a rule watches problems.
     problems: Option<ProblemSubscription>,
 }
@@ -59,6 +61,7 @@ impl<'a> Term<'a> {
             sensors: BTreeMap::new(),
             device_changes: automations.devices.subscribe(),
             controller: Controller::new(),
+            is_settled: false,
             problems: None,
         }
     }
@@ -66,6 +69,10 @@ impl<'a> Term<'a> {
     /// Evaluates each active automation once, and then each device.
     async fn poll(&mut self) -> Result<()> {
         let Automations { node, alarms, .. } = &**self.automations;
+        if !self.is_settled {
+            crate::recovery::settle(self.automations).await?;
+            self.is_settled = true;
+        }
         let stored = self.wait_for_work().await?;
         if stored.values().any(|automation| automation.rule.watches_problems()) {
             self.problems.get_or_insert_with(|| alarms.subscribe_to_problems());

@@ -5,6 +5,7 @@
 
 use crate::automation::Automation;
 use crate::device::{Assessed, Demand, Device, Ground, Position, Source, assess};
+use crate::recovery::LastRecovery;
 use crate::rule::Action;
 use crate::{Automations, acting};
 use althing_mqtt::{Command, Input, InputKind, Inputs, NODE};
@@ -18,6 +19,9 @@ pub(crate) struct Wiring {
     pub(crate) inputs: Inputs,
     pub(crate) devices: BTreeMap<String, Device>,
     pub(crate) extension_demands: Vec<Assessed>,
+    pub(crate) recovery: LastRecovery,
+    /// Whether this node knows of another history, whose leader may command the same devices.
+    pub(crate) is_split: bool,
 }
 
 /// The effect of an action on a recorded switch.
@@ -35,10 +39,13 @@ pub(crate) fn series_of(switch: &str) -> String {
 impl Wiring {
     pub(crate) async fn read(automations: &Automations, read: Freshness) -> Result<Self> {
         let devices = automations.devices.all(read).await?;
+        let realm = &automations.node.realm;
         Ok(Self {
             extension_demands: assess(automations, &devices).await?,
             devices,
             inputs: automations.node.read(Freshness::Local, althing_mqtt::inputs).await?,
+            recovery: automations.node.read(Freshness::Local, LastRecovery::read).await?,
+            is_split: !realm.other_histories().is_empty() || !realm.forks().is_empty(),
         })
     }
 
@@ -218,9 +225,13 @@ impl House {
         switch: &str,
         now_ms: u64,
     ) -> Vec<Demand> {
+        let safe = self.wiring.safe_position(switch);
+        if self.wiring.is_split {
+            // The safe state is all that two sides agree on without talking. A device that has none is left alone.
+            return Vec::from_iter(safe.map(Demand::during_split));
+        }
         let demand =
             |it| self.wiring.demand(it, acting::denial(automations, it).is_some(), switch, now_ms);
-        let safe = self.wiring.safe_position(switch);
         let of_extensions = self.wiring.extensions_of(switch).filter_map(|it| it.demand(safe));
         self.rules_of(switch).filter_map(demand).chain(of_extensions).collect()
     }

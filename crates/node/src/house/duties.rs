@@ -17,6 +17,8 @@ const PREFIX: &str = "/.althing/nodes/duties/";
 const VERSION: u32 = 1;
 /// Interval between updates. It also gives features time to discover their duties after startup.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// Limits how often a busy sole member looks for a second one.
+const ALONE_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Serialize, Deserialize)]
 struct Record {
@@ -51,6 +53,17 @@ pub(crate) struct DutyRecorder {
 }
 
 impl DutyRecorder {
+    /// A sole member keeps no record, so its first one is due as soon as another machine joins.
+    async fn wait_until_due(&self) {
+        let realm = &self.node.realm;
+        let mut applied = realm.applied();
+        let is_alone = || realm.members().is_ok_and(|members| members.len() < 2);
+        tokio::time::sleep(if is_alone() { ALONE_INTERVAL } else { POLL_INTERVAL }).await;
+        while is_alone() && applied.changed().await.is_ok() {
+            tokio::time::sleep(ALONE_INTERVAL).await;
+        }
+    }
+
     async fn record(&self) -> Result<()> {
         let realm = &self.node.realm;
         if realm.observes() || realm.members()?.len() < 2 {
@@ -82,7 +95,7 @@ impl Feature for DutyRecorder {
         let this = Arc::clone(&self);
         self.node.spawn("recording this machine's duties", async move {
             loop {
-                tokio::time::sleep(POLL_INTERVAL).await;
+                this.wait_until_due().await;
                 if let Err(error) = this.record().await {
                     note_error(&error);
                 }

@@ -38,7 +38,7 @@ pub(crate) fn forked(fork: &Fork, name: impl Fn(u64) -> Option<String>, now_us: 
     let title = format!("{} and {} have different writes", name(ours.member), name(theirs.member));
     let reason = format!(
         "A machine was started from an old copy of its data, and the realm split after entry {shared}. {}; {}. Both \
-         keep what they have, and exchange nothing.",
+         keep what they have, and exchange nothing. Devices with a safe state are kept in it until the split is mended.",
         side(ours),
         side(theirs)
     );

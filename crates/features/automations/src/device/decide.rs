@@ -18,11 +18,27 @@ pub(crate) struct Demand {
     pub(crate) since_ms: u64,
 }
 
+impl Demand {
+    /// The node's own demand for the `safe` state, which nobody can overrule.
+    pub(crate) fn during_split(safe: Position) -> Self {
+        Self {
+            source: Source::Split,
+            position: safe,
+            ground: Ground::Caution,
+            is_in_hours: None,
+            is_measured: false,
+            series: None,
+            since_ms: 0,
+        }
+    }
+}
+
 /// Who makes a demand.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Source {
     Automation(String),
     Extension(String),
+    Split,
 }
 
 impl fmt::Display for Source {
@@ -30,6 +46,7 @@ impl fmt::Display for Source {
         match self {
             Self::Automation(name) => write!(formatter, "the automation {name}"),
             Self::Extension(name) => write!(formatter, "the extension {name}"),
+            Self::Split => formatter.write_str("a split of the realm"),
         }
     }
 }
@@ -67,6 +84,7 @@ pub(super) fn decide(
         Source::Automation(name) => Cause::Demand(name),
         Source::Extension(name) if winner.ground == Ground::Lapsed => Cause::Lapse(name),
         Source::Extension(name) => Cause::Extension(name),
+        Source::Split => Cause::Split,
     };
     Some(Desired { position: winner.position, cause })
 }

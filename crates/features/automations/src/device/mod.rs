@@ -11,12 +11,14 @@
 //! `decide` and `step` are pure. `by_hand` handles manual changes, and `shown` and `problems` report status.
 //! `extension` stores the demands of extensions, which count like those of rules for as long as `validity` allows.
 
+pub(crate) mod answer;
 mod by_hand;
 mod control;
 mod decide;
 mod extension;
 pub(crate) mod operations;
 pub(crate) mod problems;
+mod recovery;
 pub(crate) mod shown;
 mod step;
 #[cfg(test)]
@@ -116,6 +118,13 @@ pub(crate) struct Device {
     /// The last demand of each extension, by its name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     extensions: BTreeMap<String, extension::ExtensionDemand>,
+    /// Log index of the last recovery that this record has taken into account, or 0.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub(crate) recovery: u64,
+}
+
+fn is_zero(index: &u64) -> bool {
+    *index == 0
 }
 
 impl Record for Device {
@@ -150,6 +159,7 @@ impl Device {
             fault: None,
             history: History::default(),
             extensions: BTreeMap::new(),
+            recovery: 0,
         }
     }
 }
@@ -184,6 +194,10 @@ enum Cause {
     Timer,
     /// The node's cooldown for flapping rules.
     Restlessness,
+    /// A recovery or a restore ended the earlier request.
+    Recovery,
+    /// The realm split into two histories.
+    Split,
 }
 
 /// A temporary override of the rules.

@@ -1,5 +1,6 @@
 //! Device operations: list, show, configure, switch manually, release and demand.
 
+use super::answer::DeviceDemanded;
 use super::extension::{ExtensionDemand, Resting};
 use super::shown::{DeviceList, DeviceShown, Facts};
 use super::validity::demand_grant;
@@ -256,9 +257,11 @@ async fn set(
     let now_ms = automations.node.log_time_ms()?;
     let word = safe.position().map_or("none".to_owned(), |position| position.to_string());
     let note = format!("Its safe state was set to {word} by {}.", caller_name(&context.caller));
+    let recovery = house.wiring.recovery.index;
     let mut plan = |old: Option<Device>| {
         let is_news = old.as_ref().is_none_or(|old| old.safe != safe);
-        let mut device = Device { safe, ..old.unwrap_or_else(|| Device::new(safe)) };
+        let mut device =
+            Device { safe, ..old.unwrap_or_else(|| Device { recovery, ..Device::new(safe) }) };
         device.by_hand_seconds = by_hand_seconds.unwrap_or(device.by_hand_seconds);
         if is_news {
             device.history.add(EventKind::Note, &note, now_ms);
@@ -319,7 +322,7 @@ async fn demand(
     automations: Arc<Automations>,
     context: Context,
     input: DeviceDemandInput,
-) -> Result<Nothing> {
+) -> Result<DeviceDemanded> {
     let DeviceDemandInput { name, state: position, for_seconds, based_on } = input;
     let device = format!("device {}", quoted(&name));
     let extension = extension_of(&automations.node.realm, &context.caller)?.ok_or_else(|| {
@@ -356,11 +359,15 @@ async fn demand(
         .devices
         .update(&name, |it| taken = it.take_demand(extension, demand.clone()))
         .await?;
-    taken.map(|()| Nothing {}).map_err(|Resting| {
+    taken.map_err(|Resting| {
         Error::exhausted(format!(
             "{device}: was switched too often, and rests for an hour; `althing device release {name}` ends that"
         ))
-    })
+    })?;
+    match position {
+        Some(wanted) => DeviceDemanded::read(&automations, &name, extension, wanted).await,
+        None => Ok(DeviceDemanded::default()),
+    }
 }
 
 async fn health(automations: &Automations, extension: String) -> Result<Health> {

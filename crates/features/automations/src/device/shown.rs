@@ -155,6 +155,9 @@ impl Facts<'_> {
             return "Nobody has named its safe state, so it follows whoever sent the last command."
                 .to_owned();
         };
+        if self.house.wiring.is_split && device.desired.is_none() {
+            return "The realm has split into two histories, so its rules have no say.".to_owned();
+        }
         let Some(desired) = &device.desired else {
             return "Nothing asks for a state, so it stays as it is.".to_owned();
         };

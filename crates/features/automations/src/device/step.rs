@@ -137,6 +137,18 @@ impl Device {
         self.aim(self.choose(demands), now_ms);
     }
 
+    /// Predicts what the next step will choose instead of `wanted`, if anything.
+    pub(super) fn overruling(
+        &self,
+        wanted: Position,
+        demands: &[Demand],
+        now_ms: u64,
+    ) -> Option<Desired> {
+        let mut next = self.clone();
+        next.review_hold(demands, now_ms);
+        next.choose(demands).filter(|desired| desired.position != wanted)
+    }
+
     pub(super) fn is_safe(&self, position: Position) -> bool {
         self.safe.position() == Some(position)
     }
@@ -308,7 +320,7 @@ impl Device {
             .then_some(Leftover::Stopped)
     }
 
-    fn aim(&mut self, desired: Option<Desired>, now_ms: u64) {
+    pub(super) fn aim(&mut self, desired: Option<Desired>, now_ms: u64) {
         if let Some(new) = desired.as_ref().filter(|new| Some(new.position) != self.position()) {
             self.confirmed_ms = None;
             let kind = if new.position.is_on() { EventKind::On } else { EventKind::Off };

@@ -367,3 +367,53 @@ fn topics_of_the_same_bridge_may_be_groups() {
     assert!(!may_be_group("zigbee2mqtt/plug/set", "display/kitchen"));
     assert!(!may_be_group("house/heater", "house/display"));
 }
+
+#[test]
+fn recovery_ends_old_requests_once() {
+    let mut bench = Bench::new(SafeState::Off, &[]);
+    let timed = ExtensionDemand { based_on: [].into(), ..stored(On, 0) };
+    bench.device.take_demand("app", timed).unwrap();
+    bench.device.take_demand("thermostat", stored(On, 0)).unwrap();
+    bench.device.take_demand("leak", stored(Off, 0)).unwrap();
+    bench.by_hand(On, Some(HOUR));
+    bench.device.recover(7, bench.now_ms);
+    assert_eq!(bench.after(3), Some(Off));
+    assert_eq!(bench.device.desired.as_ref().unwrap().cause, Cause::Recovery);
+    let waits = |name: &str| bench.device.extensions.get(name).map(|it| it.needs_renewal);
+    assert_eq!(["app", "thermostat", "leak"].map(waits), [None, Some(true), Some(false)]);
+
+    bench.by_hand(On, Some(HOUR));
+    bench.device.recover(7, bench.now_ms);
+    assert_eq!(bench.after(3), Some(On));
+}
+
+#[test]
+fn recovery_keeps_a_safe_hold_but_not_its_return() {
+    let mut bench = Bench::new(SafeState::Off, &[]);
+    bench.flip(On);
+    bench.by_hand(Off, Some(60));
+    bench.device.recover(7, bench.now_ms);
+    assert!(bench.device.hold.is_some());
+    assert_eq!(bench.after(120), Some(Off));
+}
+
+#[test]
+fn split_overrules_a_hold_and_the_other_side() {
+    let mut bench = Bench::new(SafeState::Off, &[]);
+    bench.by_hand(On, Some(HOUR));
+    bench.demands = vec![Demand::during_split(Off)];
+    assert_eq!(bench.after(5), Some(Off));
+    bench.flip(On);
+    assert_eq!(bench.after(3), Some(Off));
+    bench.demands = vec![thermostat(Validity::Valid)];
+    assert_eq!(bench.after(3), Some(On));
+}
+
+#[test]
+fn overruled_demand_is_told_why() {
+    let mut bench = Bench::new(SafeState::Off, &[thermostat(Validity::Valid)]);
+    assert_eq!(bench.device.overruling(On, &bench.demands, bench.now_ms), None);
+    bench.by_hand(Off, None);
+    let winner = bench.device.overruling(On, &bench.demands, bench.now_ms).unwrap();
+    assert_eq!(super::words::overruling(&winner), "A change by hand keeps it off.");
+}

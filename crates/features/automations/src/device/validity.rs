@@ -3,7 +3,7 @@
 //! This needs no help from the extension, so one that hangs, crashes or is removed cannot leave a heater on.
 
 use super::{Demand, Device, Ground, Position, Source, extension::ExtensionDemand};
-use crate::Automations;
+use crate::{Automations, recovery::LastRecovery};
 use althing_extensions::{Health, SWITCH_DEMAND};
 use althing_mqtt::{Deafness, Reception};
 use althing_protocol::{PublicKey, RequiredGrant, Result};
@@ -23,7 +23,7 @@ pub(super) enum Validity {
     Failing,
     /// A series that the demand is based on has no fresh value, or the extension may not read it.
     Stale,
-    /// It was stale, and has not been renewed since.
+    /// It was stale or predates a recovery, and has not been renewed since.
     Suspended,
 }
 
@@ -158,9 +158,12 @@ fn may_read(realm: &Realm, demand: &ExtensionDemand) -> Result<bool> {
 
 fn has_fresh_values(view: &View, demand: &ExtensionDemand) -> Result<bool> {
     let reception = Reception::read(view)?;
+    let recovery = LastRecovery::read(view)?;
     for series in &demand.based_on {
         let reading = althing_readings::reading(view, &series.parse()?)?;
-        let is_fresh = reading.is_some_and(|it| it.value.is_some() && !it.stale && !it.undated);
+        let is_fresh = reading.is_some_and(|it| {
+            it.value.is_some() && !it.stale && !it.undated && !recovery.is_after(it.time_us)
+        });
         if !is_fresh || reception.deafness(view, series, now_us())?.is_some_and(Deafness::is_total)
         {
             return Ok(false);

@@ -24,7 +24,23 @@ pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
         Cause::Itself => format!("it went back to {position} right after a command"),
         Cause::Timer => format!("its time to be {} is over", !*position),
         Cause::Restlessness => "its rules kept switching it".to_owned(),
+        Cause::Recovery => "the last request dates from before a recovery or a restore".to_owned(),
+        Cause::Split => "the realm split into two histories".to_owned(),
     }
+}
+
+/// Tells an extension what overrules its demand. It may not see the names of people or rules.
+pub(super) fn overruling(Desired { position, cause }: &Desired) -> String {
+    let winner = match cause {
+        Cause::Person(_) | Cause::Button(_) | Cause::Outside | Cause::Timer => "A change by hand",
+        Cause::Demand(_) | Cause::Moment(_) => "An automation",
+        Cause::Extension(_) => "Another extension",
+        Cause::Lapse(_) | Cause::Recovery => "The lack of a fresh reading",
+        Cause::Itself => "The device itself",
+        Cause::Restlessness => "A rest after too much switching",
+        Cause::Split => "A split of the realm",
+    };
+    format!("{winner} keeps it {position}.")
 }
 
 pub(super) fn event(desired: &Desired) -> String {
@@ -41,7 +57,9 @@ pub(super) fn of_validity(validity: Validity) -> &'static str {
         Validity::Interrupted => "it has made no demand since it was reloaded or skipped an event",
         Validity::Failing => "it is failing",
         Validity::Stale => "one of its sensors has no fresh value that it may read",
-        Validity::Suspended => "it has made no demand since its sensor came back",
+        Validity::Suspended => {
+            "it has made no demand since its sensor came back or the realm was recovered"
+        }
     }
 }
 
@@ -97,7 +115,7 @@ pub(super) fn of_fault(fault: Fault) -> FaultWords {
         ],
         Fault::StillStopped => [
             "is still in its safe state",
-            "It went there while a rule could not rely on its sensor. That is over, but no rule switches it back.",
+            "It went there while a rule could not rely on its sensor, or the realm was split. That is over, but no rule switches it back.",
             "Switch it by hand. To leave it as it is, run `althing device release`.",
         ],
         Fault::Missed => [

@@ -133,11 +133,17 @@ fn only_a_fresh_value_takes_a_device_out_of_its_safe_state() {
     for (wording, silent) in
         wordings.iter().flat_map(|it| ["keep", "on", "off"].map(|silent| (it, silent)))
     {
-        for sequence in 0..samples.len().pow(4) {
+        for (sequence, recovers) in
+            (0..samples.len().pow(4)).flat_map(|it| [(it, false), (it, true)])
+        {
             let mut automation = dry(super::with(wording.clone(), json!({"silent": silent})));
             wiring.connect(&mut automation);
             let mut may_be_on = false;
             for poll in 0..4 {
+                if recovers && poll == 2 {
+                    automation.recover(&wiring, 2_000);
+                    may_be_on = false;
+                }
                 let sample = samples[sequence / samples.len().pow(poll) % samples.len()];
                 may_be_on = sample.observation == harmless && (may_be_on || !sample.is_undated);
                 let is_safe_when_on = wiring.is_safe_when_on(&automation);
@@ -155,7 +161,7 @@ fn only_a_fresh_value_takes_a_device_out_of_its_safe_state() {
                 assert_eq!(
                     position == Some(Position::On),
                     may_be_on,
-                    "{wording} {silent} {sequence} {poll}"
+                    "{wording} {silent} {sequence} {recovers} {poll}"
                 );
                 assert!(position.is_some() || sample.observation == harmless);
             }

@@ -4,6 +4,7 @@ use crate::admission::{Admission, Permit};
 use crate::alarm_program;
 use crate::callers::{Callers, LOCAL, revoked};
 use crate::catalog;
+use crate::catching_up::CatchingUp;
 use crate::config::Settings;
 use crate::doctor;
 use crate::features::NodeFeatures;
@@ -46,6 +47,7 @@ pub(crate) struct Host {
     pub(crate) registry: Registry,
     pub(crate) callers: Arc<Callers>,
     pub(crate) visitors: Visitors,
+    pub(crate) catching_up: CatchingUp,
     /// The node's own key.
     pub(crate) node: PublicKey,
     pub(crate) reach: Reach,
@@ -62,7 +64,7 @@ pub(crate) struct Host {
 
 althing_realm::prove_send_sync! { Host {
     realm, registry, callers, visitors, node, reach, admission, metrics, house, watches, features, tickets,
-    settings, stopping,
+    settings, stopping, catching_up,
 } }
 
 /// The fields of an envelope's body that are needed before it is verified.
@@ -109,6 +111,7 @@ impl Host {
         listed.get_or_init(|| althing_mcp::Listed::from(&registry));
         Ok(Arc::new(Self {
             metrics: Metrics::new(),
+            catching_up: CatchingUp::new(Arc::clone(&realm)),
             watches: watch::Hub::new(Arc::clone(&realm)),
             house,
             features,
@@ -228,6 +231,7 @@ impl Host {
         let run = async {
             let permit = self.admission.streams.take()?;
             self.rate(&caller, &caller.key, 1)?;
+            self.catching_up.check_for(&caller).await?;
             let authority = Arc::clone(self) as Arc<dyn Authority>;
             let context = Context { caller: caller.clone(), read: Freshness::default(), authority };
             run(context, permit).await.map_err(|error| self.reword_for(&caller, error))

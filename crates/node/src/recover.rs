@@ -5,11 +5,11 @@ use crate::callers::LOCAL;
 use crate::config::Config;
 use crate::data_dir::{self, Lock};
 use crate::node::realm_options;
-use crate::restore::{remove_leftover, swap};
+use crate::restore::{access::RestoredAccess, remove_leftover, swap};
 use althing_capsules::Supplier;
 use althing_client::Keystore;
 use althing_protocol::{Error, Result};
-use althing_realm::{Opening, Options, Survived, blocking};
+use althing_realm::{Opening, Options, Rebuild, Survived, blocking};
 use futures::future::BoxFuture;
 use std::fs::{self, File};
 use std::io;
@@ -27,6 +27,8 @@ pub struct Recovery {
     pub survived: Survived,
     /// Paths of capsules with chunks missing on this node.
     pub incomplete: Vec<String>,
+    /// Who has access in the new realm.
+    pub access: RestoredAccess,
     building: Building,
 }
 
@@ -72,8 +74,20 @@ async fn prepare(config: Config) -> Result<Recovery> {
     let survived = opening.recover(operator, &snapshot).await?;
     let member = survived.recovered.member;
     let incomplete = althing_capsules::incomplete(&capsules, &snapshot, member).await?;
+    let saved = snapshot.clone();
+    let access = blocking(move || access_in(&saved)).await?;
     data_dir::remove(&snapshot)?;
-    Ok(Recovery { survived, incomplete, building })
+    Ok(Recovery { survived, incomplete, access, building })
+}
+
+/// Unpacks `snapshot` into a temporary folder beside it, to read who has access. Blocks.
+fn access_in(snapshot: &Path) -> Result<RestoredAccess> {
+    let file = File::open(snapshot).map_err(data_dir::failed("read", snapshot))?;
+    let scratch = snapshot.with_extension("state");
+    let state = Rebuild::begin(&scratch, io::BufReader::new(file))?;
+    let access = RestoredAccess::at_rest(state.realm(), &state.view())?;
+    drop(state);
+    remove_leftover(&scratch).map(|()| access)
 }
 
 /// Opens a copy of the stopped node's realm.

@@ -1,5 +1,6 @@
 //! Replaces a node's realm with a snapshot. `backup.rs` does the same with a backup.
 
+pub(crate) mod access;
 pub(crate) mod backup;
 mod settings;
 

@@ -1,6 +1,6 @@
 //! `althing recover`.
 
-use super::{confirm, up};
+use super::{confirm, restore::access, up};
 use crate::prelude::*;
 use althing_capsules::limits::PATHS_SHOWN_MAX;
 use althing_node::{Config, FormerMember, Recovery, Stuck, Survived};
@@ -50,7 +50,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         "line": previous.as_ref().map(|_| &recovered.line),
         "last": recovered.index - 1, "last_us": last_us, "stuck": stuck, "former": recovered.former,
         "answering": answering, "disabled": recovered.disabled, "incomplete": recovery.incomplete,
-        "previous": previous, "dry_run": args.dry_run,
+        "previous": previous, "dry_run": args.dry_run, "access": recovery.access,
     });
     context.out.show(&document, || match &previous {
         None => format!("{}\n\nNothing has changed: this was a dry run.", losses(&recovery)),
@@ -102,7 +102,8 @@ fn losses(recovery: &Recovery) -> String {
     }
     let programs =
         "These programs lack their images, and are disabled until you deploy and enable them";
-    text + &paragraph(programs, &recovered.disabled)
+    text += &paragraph(programs, &recovered.disabled);
+    text + "\n\n" + &access::report(*last_us, &recovery.access)
 }
 
 /// Formats a heading and a truncated list. Returns an empty string if there are no items.

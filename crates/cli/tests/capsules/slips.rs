@@ -101,7 +101,7 @@ fn a_restore_warns_that_revoked_tokens_work_again() {
         assert!(new.fails(&[command]).2.contains("althing restore"), "{command}");
     }
     let said = new.says(&["restore", house.user.path("usb/").to_str().unwrap()]);
-    assert!(said.contains("after the backup, it works again"), "{said}");
+    assert!(said.contains("since then work again"), "{said}");
 }
 
 #[test]

@@ -16,18 +16,20 @@ pub(crate) fn all(AccountList { accounts, .. }: &AccountList, now_us: u64) -> Pr
 
 fn problem(account: &Account, now_us: u64) -> Option<Problem> {
     let Account { name, reason, command, since_us, .. } = account;
-    let reason = reason.as_deref()?;
+    // Everybody sees problems, and the error or its command may name a private folder or message.
+    reason.as_ref()?;
     let lasts = since_us.is_some_and(|us| now_us.saturating_sub(us) >= OUTAGE_US_MAX);
-    let (remedy, command) = match command.as_deref() {
-        Some(command) if account.state == State::Reconnect => ("log in again", command),
-        Some(command) => ("run the command", command),
-        None => ("check the account", "althing mail"),
+    let (reason, remedy, command) = match command.as_deref() {
+        Some(command) if account.state == State::Reconnect => {
+            ("Its login no longer works.", "Log in again.", command)
+        }
+        _ => ("Fetching or storing its mail fails.", "See why, and fix the cause.", "althing mail"),
     };
     let last = account.last_mail_us.map(|us| words::time(us, now_us));
     let last = last.map(|time| format!(" Mail was last seen at {time}.")).unwrap_or_default();
     let id = format!("mail-{name}");
     let title = format!("The account {name} is not receiving mail");
-    let problem = Problem::new(id, title, words::said(reason) + &last, words::said(remedy));
+    let problem = Problem::new(id, title, format!("{reason}{last}"), remedy);
     (lasts || !account.may_pass).then(|| problem.since(*since_us).command(command))
 }
 
@@ -47,6 +49,13 @@ mod tests {
         assert!(problem(&failing(true), OUTAGE_US_MAX - 1).is_none());
         assert!(problem(&failing(true), OUTAGE_US_MAX).is_some());
         assert!(problem(&failing(false), 0).is_some());
+    }
+
+    #[test]
+    fn the_error_is_not_quoted() {
+        let error = althing_protocol::Error::denied("/mail/ann/lawyer: is private");
+        let problem = problem(&Account::default().failing(&error.into()), 0).unwrap();
+        assert!(!format!("{problem:?}").contains("lawyer"));
     }
 
     #[test]

@@ -10,6 +10,7 @@ mod duties;
 pub(crate) mod history;
 mod jobs;
 mod machines;
+mod old_access;
 mod outlook;
 mod private;
 mod problems;

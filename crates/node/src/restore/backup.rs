@@ -1,13 +1,13 @@
 //! Restores a backup into a new data directory, or over a node's realm. All functions block.
 
-use super::{Purpose, RESTORING, remove_leftover, settings, swap};
+use super::{Purpose, RESTORING, access::RestoredAccess, remove_leftover, settings, swap};
 use crate::callers::LOCAL;
 use crate::data_dir::{self, Lock, NODE_KEY, sync};
 use crate::{init::build_machine, is_vacant, make_directory, scratch_dir};
 use althing_backup::{Source, Unpacked, files::SETTINGS};
 use althing_client::Keystore;
 use althing_protocol::{Error, Result};
-use althing_realm::{Owner, Realm};
+use althing_realm::{AtRest, Owner, Realm};
 use std::path::{Path, PathBuf};
 
 /// The result of restoring a backup, or of a dry run.
@@ -15,6 +15,8 @@ use std::path::{Path, PathBuf};
 pub struct RestoredBackup {
     /// The restored realm.
     pub unpacked: Unpacked,
+    /// Who has access in it.
+    pub access: RestoredAccess,
     /// Where the previous realm was moved to. `None` for a dry run, or if there was none.
     pub previous: Option<PathBuf>,
     /// Whether the data directory was newly created, with the backup's settings.
@@ -78,7 +80,13 @@ fn build(dir: &Path, mut source: Source, purpose: Purpose) -> Result<RestoredBac
         source.unpack(&data_dir::realm(dir), capsules.as_deref(), owner(dir)?, |it| {
             purpose.check(it)
         })?;
-    Ok(RestoredBackup { unpacked, previous: None, is_new: true, notes })
+    let access = access_in(&data_dir::realm(dir), &unpacked)?;
+    Ok(RestoredBackup { unpacked, access, previous: None, is_new: true, notes })
+}
+
+fn access_in(realm: &Path, unpacked: &Unpacked) -> Result<RestoredAccess> {
+    let stopped = AtRest::open(realm)?;
+    RestoredAccess::at_rest(unpacked.recovered.realm, &stopped.view())
 }
 
 fn write_below(dir: &Path, path: &Path, bytes: &[u8]) -> Result<()> {
@@ -98,8 +106,9 @@ fn replace(dir: &Path, source: Source, purpose: Purpose) -> Result<RestoredBacku
     let unpacked = source
         .unpack(&building, Some(&data_dir::capsules(dir)), owner(dir)?, |it| purpose.check(it));
     let unpacked = unpacked.inspect_err(|_| drop(remove_leftover(&building)))?;
+    let access = access_in(&building, &unpacked)?;
     let previous = Some(swap(dir, &building, "restore")?);
-    Ok(RestoredBackup { unpacked, previous, is_new: false, notes: Vec::new() })
+    Ok(RestoredBackup { unpacked, access, previous, is_new: false, notes: Vec::new() })
 }
 
 pub(super) fn owner(dir: &Path) -> Result<Owner> {

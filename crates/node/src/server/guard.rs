@@ -49,6 +49,9 @@ pub(super) async fn watch(
             .into_response();
     };
     if let Some(destination) = Destination::of(&host, &request, &way) {
+        if let Err(error) = host.catching_up.check().await {
+            return Refusal::from(error).into_response();
+        }
         return destination.serve(host, way, request).boxed().await;
     }
     if let Some(slot) = request.extensions().get::<Arc<Slot>>() {
@@ -60,7 +63,14 @@ pub(super) async fn watch(
         .is_some_and(|kind| kind.as_bytes().starts_with(GRPC.as_bytes()));
     let directory = host.features.address.directory();
     let member = cross_origin::member(request.headers(), &directory, &way);
-    let mut response = match admit(&host, &directory, &request, &way, member.is_some()) {
+    let admission = match admit(&host, &directory, &request, &way, member.is_some()) {
+        Ok(Admission::Enters(Some(caller))) => {
+            let checked = host.catching_up.check_for(&caller).await;
+            checked.map(|()| Admission::Enters(Some(caller))).map_err(Refusal::from)
+        }
+        other => other,
+    };
+    let mut response = match admission {
         Ok(Admission::Enters(caller)) => {
             if let Some(caller) = caller {
                 request.extensions_mut().insert(caller);

@@ -1,5 +1,6 @@
 //! `althing restore`: restores a realm from a backup, with this machine as its only member.
 
+pub(super) mod access;
 mod files;
 
 use super::{
@@ -19,9 +20,6 @@ use althing_node::{Purpose, RestoredBackup, check_disk_is_mounted, restore_backu
 use althing_protocol::SecretKey;
 use std::io::{IsTerminal as _, stdin};
 use std::path::{Path, PathBuf};
-
-const OLD_RIGHTS: &str = "
-If you revoked a token or a grant after the backup, it works again. See `althing token list` and `althing grants`.";
 
 const NEW_KEYS: &str = "
 This machine has new keys, so the tokens that only the lost machine accepted do not work here.
@@ -110,6 +108,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if data.join("realm").exists() && !is_dry_run {
         let data = data.display();
         let index = backup.header.index;
+        if !args.yes && stdin().is_terminal() {
+            context.out.note(&access::undone(backup.header.time_us));
+        }
         let question = format!("Replace the realm in {data} with the backup of entry {index}?");
         confirm(args.yes, &question)?;
     }
@@ -137,12 +138,13 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         "former_members": unpacked.recovered.former.iter().map(|member| member.id).collect::<Vec<_>>(),
         "line": unpacked.recovered.line,
         "previous": restored.previous, "dry_run": is_dry_run, "warnings": warnings,
-        "lost": unpacked.lost,
+        "lost": unpacked.lost, "access": restored.access,
     });
     context.out.show(&document, || {
         let mut lines = describe(&place.to_string(), &backup);
         lines.extend(outcome(&restored));
-        format!("{}\n\n{}", fields(&lines), next_steps(&restored, &data, is_dry_run))
+        let access = access::report(backup.header.time_us, &restored.access);
+        format!("{}\n\n{access}\n\n{}", fields(&lines), next_steps(&restored, &data, is_dry_run))
     })
 }
 
@@ -260,7 +262,6 @@ fn next_steps(restored: &RestoredBackup, data: &Path, is_dry_run: bool) -> Strin
             counted(others as u64, "other member")
         );
     }
-    text += OLD_RIGHTS;
     if recovered.is_elsewhere {
         text += NEW_KEYS;
     }

@@ -159,6 +159,27 @@ fn a_phone_is_refused_rather_than_shown_fewer_photos() {
 }
 
 #[test]
+fn a_restore_ends_passwords_and_says_who_has_access() {
+    const REMINDER: &str = "may have access again";
+    let mut house = household();
+    let laptop = device(&house.user, &house.json("--token-file ann password new laptop"));
+    house.says("share new /docs --out guest");
+    house.says("backup saved");
+    house.down();
+    let said = house.says("restore saved --yes");
+    assert!(said.contains("  ann\n  ben") && said.contains("1 shared link"), "{said}");
+    house.up(&[]);
+    let refused = laptop.at(&house.user).send("GET /docs/a", &[], "");
+    assert!(refused.status == 401 && refused.body.contains("restored"), "{}", refused.body);
+    let desk = device(&house.user, &house.json("--token-file ann password new desk"));
+    assert_eq!(status(&desk, "GET /docs/a"), 200);
+
+    house.soon("status", REMINDER);
+    house.says("kv put /.althing/access-reviewed yes");
+    assert!(!house.says("status").contains(REMINDER));
+}
+
+#[test]
 fn setting_up_a_phone_takes_nothing_from_others() {
     let house = household();
     house.says("token new child --role household --prefix /home/child --out child");

@@ -30,6 +30,7 @@ async fn recovered_nodes_keep_all_writes_reject_each_other_and_accept_a_new_memb
     let mut cluster = Cluster::of(3).await;
     put_capsule(&cluster.machines[0], "/note");
     cluster.machines[0].user.says(&["kv", "put", "/before", "kept"]);
+    cluster.machines[0].user.says(&["token", "new", "ben", "--role", "household"]);
     cluster.agree().await;
     let [one, two, three] = &mut cluster.machines[..] else { unreachable!() };
     assert!(refusal(two, &["--yes"]).contains("stop that node first"));
@@ -44,6 +45,7 @@ async fn recovered_nodes_keep_all_writes_reject_each_other_and_accept_a_new_memb
     assert!(refusal(two, &[]).contains("confirm with --yes"));
     let tried = two.user.says(&["recover", "--alone", "--dry-run"]);
     assert!(tried.contains("loses 2 members") && !tried.contains("file"), "{tried}");
+    assert!(tried.contains("will have access:\n  ben"), "{tried}");
     assert!(before == state() && !two.data().join("realm.recovering").exists());
 
     recover(two, "--yes");

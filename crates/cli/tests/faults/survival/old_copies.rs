@@ -103,6 +103,11 @@ async fn sole_voter_fetches_a_snapshot_if_the_learner_log_is_truncated() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rolled_back_voter_does_not_vote_until_the_up_to_date_node_returns() {
     let mut cluster = Cluster::of(3).await;
+    let token = cluster.machines[0].user.path("ben").display().to_string();
+    says(&cluster.machines[0], &format!("token new ben --role household --out {token}"));
+    says(&cluster.machines[0], "kv put /key old");
+    cluster.agree().await;
+    let read_as_ben = ["--token-file", &token, "--read", "local", "kv", "get", "/key"];
     take_cold_image(&mut cluster.machines[1]).await;
     compare(&cluster).await;
     cluster.machines[2].kill();
@@ -119,11 +124,14 @@ async fn rolled_back_voter_does_not_vote_until_the_up_to_date_node_returns() {
     for machine in &cluster.machines[1..] {
         machine.http().try_call("query:kv.get.v1", json!({"key": "/key"})).refused(503, "");
     }
+    until_status_says(&cluster.machines[1], WENT_BACK).await;
+    assert!(cluster.machines[1].user.fails(&read_as_ben).2.contains("who still has access"));
 
     cluster.machines[0].start().await;
     until_status_says(&cluster.machines[1], &format!("3 machines agree. {MAY_FAIL}")).await;
     cluster.machines[0].kill();
     assert_eq!(says(&cluster.machines[1], "kv get /key"), "acknowledged");
+    assert_eq!(cluster.machines[1].user.says(&read_as_ben), "acknowledged");
 }
 
 async fn lose_the_last_write(cluster: &mut Cluster) {

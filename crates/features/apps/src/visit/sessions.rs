@@ -9,8 +9,9 @@ use crate::limits::{PASSES_MAX, SESSION_LIFE_S, TICKET_LIFE_S};
 use althing_capsules::{Capsules, json};
 use althing_context::NodeContext;
 use althing_context::records::{Folder, Record, Records};
+use althing_machine::Recovery;
 use althing_operations::Caller;
-use althing_protocol::{PublicKey, Result};
+use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Freshness, View};
 use data_encoding::BASE64URL_NOPAD;
 use serde::{Deserialize, Serialize};
@@ -75,6 +76,9 @@ struct Passes {
 #[derive(Clone, Serialize, Deserialize)]
 struct Issued {
     blake3: String,
+    /// The line of history in which it was issued. A recovery starts another, and may have undone a sign-out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    line: Option<String>,
     expires_ms: u64,
 }
 
@@ -95,8 +99,8 @@ impl Passes {
         }
     }
 
-    fn has(&self, hash: &str) -> bool {
-        self.tickets.iter().chain(&self.sessions).any(|issued| issued.blake3 == hash)
+    fn find(&self, hash: &str) -> Option<&Issued> {
+        self.tickets.iter().chain(&self.sessions).find(|issued| issued.blake3 == hash)
     }
 }
 
@@ -137,7 +141,7 @@ impl Sessions {
         let mut was_unused = false;
         let mut take = |old: Option<Passes>| {
             let mut passes = old.unwrap_or_default();
-            was_unused = passes.has(&hash);
+            was_unused = passes.find(&hash).is_some();
             passes.tickets.retain(|issued| issued.blake3 != hash);
             Some(passes)
         };
@@ -172,11 +176,16 @@ impl Sessions {
         let text = BASE64URL_NOPAD.encode(&sealed);
         let hash = blake3::hash(text.as_bytes());
         let now_ms = self.node.log_time_ms()?;
+        let line = self.node.read(Freshness::Local, line_of).await?;
         let mut add = |old: Option<Passes>| {
             let mut passes = old.unwrap_or_default();
             let list =
                 if pass.landing.is_some() { &mut passes.tickets } else { &mut passes.sessions };
-            list.push(Issued { blake3: hash.to_string(), expires_ms: pass.expires_ms });
+            list.push(Issued {
+                blake3: hash.to_string(),
+                line: line.clone(),
+                expires_ms: pass.expires_ms,
+            });
             passes.prune(now_ms);
             Some(passes)
         };
@@ -195,12 +204,20 @@ impl Sessions {
             let entry = folder.get(view, &name)?;
             let passes = entry.and_then(|entry| entry.record.ok()).unwrap_or_default();
             let verified = Verified { value: pass, record: folder.key(&name) };
-            Ok(passes.has(hash.to_hex().as_str()).then_some(verified))
+            let line = line_of(view)?;
+            let is_valid = passes.find(hash.to_hex().as_str()).is_some_and(|it| it.line == line);
+            Ok(is_valid.then_some(verified))
         };
         let pass = self.verified.get(view, hash, read).await?;
         let now_ms = self.node.log_time_ms()?;
         Ok(pass.filter(|pass| pass.expires_ms > now_ms))
     }
+}
+
+/// Blocks.
+fn line_of(view: &View) -> Result<Option<String>> {
+    let recovery = Recovery::of(view).map_err(|halt| Error::internal(halt.to_string()))?;
+    Ok(recovery.map(|it| it.line))
 }
 
 /// Blocks.
@@ -270,6 +287,20 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_session_from_another_line_of_history_is_refused() {
+        let node = TestHost::new(Vec::new()).with_capsules().node().await;
+        let sessions = sessions(&node);
+        let cookie = sessions.issue_cookie(ann()).await.unwrap();
+        let name = ann().record_name();
+        sessions
+            .records
+            .update(&name, |it| it.sessions[0].line = Some("old".into()))
+            .await
+            .unwrap();
+        assert!(!is_session(&sessions, &cookie).await);
+    }
+
+    #[tokio::test]
     async fn the_realm_keys_alone_make_no_session() {
         let node = TestHost::new(Vec::new()).with_capsules().node().await;
         let sessions = sessions(&node);
@@ -281,11 +312,12 @@ mod tests {
 
     #[test]
     fn the_oldest_and_the_expired_passes_go() {
-        let issued = |number: usize| Issued { blake3: number.to_string(), expires_ms: 10 };
+        let issued =
+            |number: usize| Issued { blake3: number.to_string(), line: None, expires_ms: 10 };
         let mut passes =
             Passes { tickets: Vec::new(), sessions: (0..=PASSES_MAX).map(issued).collect() };
         passes.prune(9);
-        assert!(!passes.has("0") && passes.has("1"));
+        assert!(passes.find("0").is_none() && passes.find("1").is_some());
         passes.prune(10);
         assert!(passes.is_finished());
     }

@@ -4,6 +4,7 @@ use super::credentials::{Password, PasswordId};
 use althing_capsules::{Capsules, unwrap_key, wrap_key};
 use althing_context::records::{self, Record};
 use althing_context::{NodeContext, Transaction};
+use althing_machine::Recovery;
 use althing_protocol::{Error, PublicKey, Result, SecretKey};
 use althing_realm::{Freshness, View, kv};
 use parking_lot::Mutex;
@@ -99,6 +100,10 @@ impl Store {
         let Some(seed) = unwrap_key(&password.key(), PREFIX.as_bytes(), &record.wrapped_key) else {
             return Ok(None);
         };
+        // A phone is paused by its camera folder instead, because it needs another remedy.
+        if record.device.folder.is_none() {
+            self.node.read(Freshness::Local, move |view| check_is_not_restored(view, id)).await?;
+        }
         let found = Arc::new(Unlocked { device: record.device, key: SecretKey::from_seed(&seed) });
         let mut unlocked = self.unlocked.lock();
         if unlocked.len() >= UNLOCKED_MAX {
@@ -147,6 +152,19 @@ impl Store {
 /// Whether the password is stored. Blocks.
 pub(super) fn exists(view: &View, id: PasswordId) -> Result<bool> {
     Ok(kv::get(view, &path_of(id))?.is_some())
+}
+
+/// Refuses a password from before the last recovery. A recovery takes a restart, so the result may be cached.
+fn check_is_not_restored(view: &View, id: PasswordId) -> Result<()> {
+    let recovery = Recovery::of(view).map_err(|halt| Error::internal(halt.to_string()))?;
+    let made_at = kv::revision(view, &path_of(id))?;
+    if recovery.is_some_and(|it| made_at <= it.index) {
+        return Err(Error::denied(
+            "this password is from before the house was restored, and may have been revoked; make a new one on \
+             the page, or with `althing password new DEVICE`",
+        ));
+    }
+    Ok(())
 }
 
 fn path_of(id: PasswordId) -> String {

@@ -90,7 +90,7 @@ async fn falls_back_to_polling_without_imap_idle() {
     machine.user.says(&["revoke", &last["id"].to_string()]);
     server.deliver("Bills", "2", letter(2));
     let command = "althing grant role:node 'sys/get|put' --prefix /receipts/mail/home";
-    until("the grant is named", async || machine.user.says(&["status"]).contains(command)).await;
+    until("the grant is named", async || machine.user.says(&["mail"]).contains(command)).await;
     machine.user.says(&["grant", "role:node", "sys/get|put", "--prefix", "/receipts/mail/home"]);
     until_account(&machine, "mails", 2).await;
 }

@@ -63,7 +63,7 @@ fn block(machine: &Machine) -> Vec<PathBuf> {
 async fn waits_for_the_book(machine: &mut Machine) {
     until("apply waits", async || {
         let status = machine.status().await.unwrap_or_default();
-        status["waits_for"].as_str().is_some_and(|words| words.contains(BOOK))
+        status["waits_for"].as_str().is_some_and(|words| words.contains("a capsule that entry"))
     })
     .await;
 }

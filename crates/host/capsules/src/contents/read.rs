@@ -24,7 +24,11 @@ impl Reading {
         patience: Patience,
     ) -> Result<Self> {
         let Capsule { id, path, record, .. } = capsule;
-        let thing = format!("capsule {path}");
+        let thing = match entry {
+            // Everybody sees what a stalled node waits for, and the path may be private.
+            Some(index) => format!("a capsule that entry {index} reads"),
+            None => format!("capsule {path}"),
+        };
         let links = match entry {
             // For log entries, the leader has already verified the record's seal.
             Some(index) => {

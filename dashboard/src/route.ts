@@ -20,7 +20,7 @@ export type Route =
   | { page: "capsule" | "receipt" | "trash" | "timeline"; path: string }
   | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
   | { page: "search"; text: string }
-  | { page: "people" | "apps" | "connect" }
+  | { page: "people" | "apps" | "connect" | "photos" | "machines" }
   | { page: "open-app"; visit: AppVisit }
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
@@ -37,6 +37,8 @@ export const route = new Cell<Route>({ page: "house" });
 
 export const to = {
   house: "#/",
+  photos: "#/photos",
+  machines: "#/machines",
   sensors: "#/sensors",
   devices: "#/devices",
   programs: "#/programs",
@@ -137,6 +139,7 @@ export function parse(hash: string): Route {
   if (page === "trash") return { page, path: `/${name}` };
   if (page === "timeline") return { page, path: `/${name}`.replace(/\/?$/, "/") };
   if ((page === "people" || page === "connect") && name === "") return { page };
+  if ((page === "photos" || page === "machines") && name === "") return { page };
   if (page === "apps") return inApps(rest.join("/"));
   if (page === "jobs") return inJobs(name);
   // Bookmarks may still have the released address `#/capsules`.

@@ -12,11 +12,14 @@ interface Props {
   kind: DeviceKind;
   /** The names of this person's devices. */
   taken: string[];
+  /** The names that their phones have or had. */
+  phones: string[];
   close: () => void;
 }
 
-export function ConnectForm({ kind, taken, close }: Props) {
-  const [typed, setTyped] = useState(() => freeId(kind, taken));
+export function ConnectForm({ kind, taken, phones, close }: Props) {
+  const used = [...taken, ...phones];
+  const [typed, setTyped] = useState(() => freeId(kind, used));
   const [folder, setFolder] = useState("");
   const [isPrivate, setPrivate] = useState(true);
   const { sending, send } = useSender<typeof CREATE>();
@@ -25,16 +28,19 @@ export function ConnectForm({ kind, taken, close }: Props) {
   useEffect(() => name.current?.focus(), []);
   if (sending.state === "done") return <NewPassword created={sending.answer} close={close} />;
   // A name from the command line may have characters that `idOf` would replace.
-  const device = taken.includes(typed) ? typed : idOf(typed) || freeId(kind, taken);
+  const device = used.includes(typed) ? typed : idOf(typed) || freeId(kind, used);
   const isWaiting = sending.state === "waiting";
   const isTaken = !isWaiting && taken.includes(device);
+  const isKnownPhone = phones.includes(device);
   const create = (event: SubmitEvent) => {
     event.preventDefault();
     void send(CREATE, {
       device,
       camera: kind === "phone",
-      shared: !isPrivate,
-      folder: folder.trim() || null,
+      // The form cannot be sent until its question is answered.
+      ...(isKnownPhone
+        ? { same_phone: true }
+        : { shared: !isPrivate, folder: folder.trim() || null }),
     });
   };
   return (
@@ -52,7 +58,7 @@ export function ConnectForm({ kind, taken, close }: Props) {
         />
         {device !== typed && <small>It will be listed as {device}.</small>}
       </label>
-      {kind === "phone" && (
+      {kind === "phone" && !isKnownPhone && (
         <>
           <label class="check">
             <input
@@ -69,10 +75,7 @@ export function ConnectForm({ kind, taken, close }: Props) {
               value={folder}
               onInput={(event) => setFolder(event.currentTarget.value)}
             />
-            <small>
-              If you leave this empty, a new phone gets a folder of its own, and a known one keeps
-              its folder.
-            </small>
+            <small>If you leave this empty, the phone gets a folder of its own.</small>
           </label>
         </>
       )}
@@ -82,7 +85,19 @@ export function ConnectForm({ kind, taken, close }: Props) {
         )}
         <Failure sending={sending} />
       </div>
-      {isTaken && (
+      {isKnownPhone && (
+        <>
+          <p>
+            Is this the phone that you set up as {device} before? It keeps its folder. Give a new or
+            reset phone another name, or it will skip photos.
+          </p>
+          <label key={device} class="check">
+            <input type="checkbox" required />
+            Yes, it is the same phone
+          </label>
+        </>
+      )}
+      {isTaken && !isKnownPhone && (
         <label key={device} class="check">
           <input type="checkbox" required />
           Yes, disconnect the present {device}

@@ -3,8 +3,7 @@ import { identity } from "../../moving/identity.ts";
 import { TRUST, useCertificateAddress } from "../warned.tsx";
 import type { System } from "./systems.ts";
 
-const UPLOAD_ONLY =
-  "Use the app to upload only. This password sees only the photos sent with it, so an app that syncs both ways may delete others from the phone. To restore photos, use a computer's password.";
+const UPLOAD_ONLY = "Set the app to upload only. To restore photos, use a computer's password.";
 
 const STEPS: Record<System, string[]> = {
   iPhone: [
@@ -16,7 +15,7 @@ const STEPS: Record<System, string[]> = {
   ],
   Android: [
     "Install an app that uploads photos over WebDAV, such as FolderSync or PhotoSync. It may cost money.",
-    "Add a WebDAV account with the details above. If the app rejects the certificate, try EasySync, which accepts installed ones but also syncs back to the phone.",
+    "Add a WebDAV account with the details above.",
     "Choose the folder DCIM and a schedule. Exempt the app from battery saving.",
     UPLOAD_ONLY,
     "Send one photo, and check that it arrives in the camera folder.",

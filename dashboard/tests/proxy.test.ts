@@ -82,7 +82,7 @@ describe("a node behind a proxy", { skip }, () => {
       await serve(t, proxy, proxy.documented);
       const page = await open(t);
       await goTo(page, `#/files/${name}/`);
-      await page.getByText("This folder is empty.").waitFor();
+      await page.getByText("This folder is empty").waitFor();
       await node.kill();
       try {
         await choose(page, [["film", FILM]]);
@@ -124,6 +124,8 @@ describe("a node behind a proxy", { skip }, () => {
       "proxy_ignore_headers X-Accel-Buffering; proxy_buffer_size 64k; proxy_buffers 8 64k;";
     await serve(t, nginx, buffering + nginx.minimal(`https://${nas.address}:3000`));
     const page = await open(t);
+    await goTo(page, "#/log");
+    await page.locator(".rows li").first().waitFor();
     await node.run("kv", "put", "/polled", "1");
     await page.getByText("put /polled").waitFor();
     await goTo(page, "#/receipts");

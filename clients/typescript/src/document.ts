@@ -702,6 +702,10 @@ export interface Operations {
     input: components["schemas"]["ActionTitleSetV1Input"];
     output: components["schemas"]["ActionTitleSetV1Output"];
   };
+  "action:title.set_room.v1": {
+    input: { id: string; room: string };
+    output: components["schemas"]["ActionTitleSetV1Output"];
+  };
   /** Makes a token that only this node accepts, and a key with which the node signs on its behalf. Requires the grant node/token_create at the path that the input gives (name). */
   "action:token.create.v1": {
     input: components["schemas"]["ActionTokenCreateV1Input"];
@@ -1193,6 +1197,10 @@ export interface Operations {
     output: components["schemas"]["QueryMediaThumbnailV1Output"];
   };
   /** Lists the pictures and videos in a folder, newest first, a page at a time. Requires the grant sys/list at the path that the input gives (path). */
+  "query:media.cover.v1": {
+    input: { path: string };
+    output: { private: boolean; files: number; photos: number; complete: boolean; cover?: components["schemas"]["MediaItem"] | null };
+  };
   "query:media.timeline.v1": {
     input: components["schemas"]["QueryMediaTimelineV1Input"];
     output: components["schemas"]["QueryMediaTimelineV1Output"];
@@ -5734,6 +5742,8 @@ export interface components {
             name: string;
             /** @description The paths of the files in the realm. */
             paths: string[];
+            /** @description The host that the model is downloaded from by default. Older nodes omit it. */
+            site?: string | null;
             /** @description The total size of the model's files, in bytes. */
             size: number;
         };
@@ -6811,10 +6821,12 @@ export interface components {
         PasswordCreateInput: {
             /** @description Sets up a phone, whose password reaches only its camera folder. */
             camera?: boolean;
-            /** @description 1 to 64 of a-z 0-9 - _. A known device gets a new password, and keeps its camera folder. */
+            /** @description 1 to 64 of a-z 0-9 - _. A known device gets a new password. */
             device: string;
             /** @description The camera folder. Default: `/camera/PERSON/DEVICE`, or `/photos/PERSON-DEVICE` if `shared`. */
             folder?: string | null;
+            /** @description Confirms that this is the phone that had the name before. It keeps its camera folder and its listing. */
+            same_phone?: boolean;
             /** @description Does not make the camera folder private. */
             shared?: boolean;
         };
@@ -6835,6 +6847,8 @@ export interface components {
         };
         /** @description The caller's passwords. An owner sees everybody's. */
         PasswordList: {
+            /** @description The names of the caller's phones, also revoked ones. A new password for one of them needs `same_phone`. */
+            known_phones?: string[];
             /** @description Sorted by person and device. */
             passwords: components["schemas"]["PasswordListed"][];
         };
@@ -8035,6 +8049,7 @@ export interface components {
              * @default 0
              */
             degraded: number;
+            disk_bytes?: number | null;
             /** @description Free space on the disk, in bytes. Null if the system does not report it. */
             free_bytes: number | null;
             /** @description Whether the disk is too full for new chunks. */
@@ -9445,6 +9460,7 @@ export interface components {
         ThumbnailSizeInput: "tile" | "screen";
         /** @description A request for one page of a timeline. */
         TimelineInput: {
+            only?: "household" | "personal" | null;
             /** @description If a tile shows this path, centre the page on it instead of starting at `offset`. */
             around?: string | null;
             /** @description The `version` of an earlier page. If it is still current, the summary is omitted. */
@@ -9554,6 +9570,9 @@ export interface components {
         TitleKindInput: "series" | "automation" | "person";
         /** @description User-assigned display names, keyed by id. */
         Titles: {
+            rooms?: {
+                [key: string]: string;
+            };
             /** @description Automation titles, keyed by automation name. */
             automations: {
                 [key: string]: string;

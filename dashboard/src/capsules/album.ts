@@ -9,6 +9,7 @@ import { PAGE_ITEMS } from "./listing.ts";
 import type { Photo } from "./photo.ts";
 import {
   firstMissing,
+  localClock,
   positionOf,
   positionsIn,
   type Span,
@@ -28,10 +29,11 @@ const VIEWER_TILES = 10;
 
 type Paging = Pick<Input<"query:media.timeline.v1">, "offset" | "around" | "limit">;
 
-interface Scope {
+export interface Scope {
   folder: string;
   /** Whether the subfolders count too. */
   recursive: boolean;
+  only?: Input<"query:media.timeline.v1">["only"];
 }
 
 interface Shown {
@@ -63,7 +65,12 @@ export class Album {
 
   /** The last album stays, for the way back from the page of a picture. */
   static of(scope: Scope): Album {
-    if (last?.scope.folder !== scope.folder || last.scope.recursive !== scope.recursive) {
+    const { folder, recursive, only } = scope;
+    if (
+      last?.scope.folder !== folder ||
+      last.scope.recursive !== recursive ||
+      last.scope.only !== only
+    ) {
       last = new Album(scope);
     }
     return last;
@@ -208,8 +215,8 @@ export class Album {
       ...paging,
       path: this.scope.folder,
       recursive: this.scope.recursive,
-      time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
-      utc_offset_minutes: 0 - new Date().getTimezoneOffset(),
+      ...(this.scope.only && { only: this.scope.only }),
+      ...localClock(),
       known_version: known?.version ?? null,
     };
     return withPage(known, await call("query:media.timeline.v1", input, read));

@@ -13,6 +13,8 @@ interface MediaFile extends Picture {
 
 export interface Photo extends MediaFile {
   ms: number;
+  /** The make and the model. */
+  camera: string | null;
   /** If the date is a guess, its source in words. */
   guessedFrom: string | null;
   /** The number of other files in the timeline with the same content. */
@@ -21,11 +23,21 @@ export interface Photo extends MediaFile {
   motion?: MediaFile;
 }
 
-export function photoOf({ item, motion, copies }: Schemas["TimelineTile"]): Photo {
+export function photoOf({
+  item,
+  motion,
+  copies,
+}: Omit<Schemas["TimelineTile"], "position">): Photo {
   // A time without a zone is the camera's clock, and shows unchanged wherever the viewer is.
   // Browsers cannot parse a leap second.
   const ms = Date.parse(item.taken.replace(":60", ":59"));
-  const photo: Photo = { ...fileOf(item), ms, guessedFrom: guessedFrom(item), copies };
+  const photo: Photo = {
+    ...fileOf(item),
+    ms,
+    camera: item.camera ?? null,
+    guessedFrom: guessedFrom(item),
+    copies,
+  };
   if (motion) photo.motion = fileOf(motion);
   return photo;
 }

@@ -49,6 +49,18 @@ function emptyTimeline({ version, summary }: Page): Timeline {
   return { version, summary, days, total, photos: new Map(), guessed: {} };
 }
 
+/** Tells the node on which day a time in UTC falls for this person. */
+export function localClock() {
+  return {
+    time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+    utc_offset_minutes: 0 - new Date().getTimezoneOffset(),
+  };
+}
+
+export function noonOf({ date }: Day): Date {
+  return new Date(`${date}T12:00`);
+}
+
 export function positionsIn({ first, end }: Span): number[] {
   return Array.from({ length: end - first }, (_, at) => first + at);
 }

@@ -10,6 +10,14 @@ function inHistory(): string | null {
   return typeof viewed === "string" ? viewed : null;
 }
 
+/** Makes the page that a link leads to open `path` in its viewer. */
+export function viewOnArrival(click: MouseEvent, path: string): void {
+  // These keys open the link elsewhere.
+  if (click.ctrlKey || click.metaKey || click.shiftKey || click.altKey) return;
+  const open = () => history.replaceState({ viewed: path }, "");
+  window.addEventListener("popstate", open, { once: true });
+}
+
 export function useViewed() {
   const [path, setPath] = useState(inHistory);
   const isLeaving = useRef(false);

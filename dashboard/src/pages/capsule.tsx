@@ -2,12 +2,15 @@ import { Fragment } from "preact";
 import { useAccess } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isDenied, isKind } from "../api.ts";
+import { isMedia } from "../capsules/kinds.ts";
 import { nameIn } from "../capsules/path.ts";
+import { photoOf } from "../capsules/photo.ts";
 import { UPLOAD } from "../capsules/transfer.ts";
 import type { Capsule, Rule, Stat } from "../capsules/types.ts";
 import { Attached } from "../components/capsules/attached.tsx";
 import { Changes } from "../components/capsules/changes.tsx";
 import { Frame, Paths } from "../components/capsules/frame.tsx";
+import { PhotoFacts } from "../components/capsules/photo-facts.tsx";
 import { Place } from "../components/capsules/place.tsx";
 import { PolicyWords } from "../components/capsules/policy.tsx";
 import { Side } from "../components/capsules/preview.tsx";
@@ -40,10 +43,14 @@ export function CapsulePage({ path }: { path: string }) {
           <Sides key={stat.capsule.revision} capsule={stat.capsule} rule={rule} />
           <h2>Details</h2>
           <Facts {...stat} />
-          <Place path={path} />
-          <Attached path={path} />
-          <h2>{rule.prefix === "" ? "Default policy" : `Policy of ${plain(rule.prefix)}`}</h2>
-          <PolicyWords policy={rule.policy} />
+          <details class="technical">
+            <summary>Technical details</summary>
+            <TechnicalFacts capsule={stat.capsule} />
+            <Place path={path} />
+            <Attached path={path} />
+            <h2>{rule.prefix === "" ? "Default policy" : `Policy of ${plain(rule.prefix)}`}</h2>
+            <PolicyWords policy={rule.policy} />
+          </details>
         </>
       )}
       <Versions key={path} path={path} exact>
@@ -66,53 +73,61 @@ function Sides({ capsule, rule }: { capsule: Capsule; rule: Rule }) {
 }
 
 function Facts({ capsule, paths }: Stat) {
+  return (
+    <dl class="facts">
+      {isMedia(capsule) && <Taken path={capsule.path} />}
+      <dt>Added</dt>
+      <dd>
+        <Time ms={capsule.modified_us / 1_000} />
+      </dd>
+      {paths.length > 1 && (
+        <>
+          <dt>Paths</dt>
+          <dd>
+            <Paths paths={paths} />
+          </dd>
+        </>
+      )}
+    </dl>
+  );
+}
+
+function Taken({ path }: { path: string }) {
+  const { value: item } = useAnswer("query:media.show.v1", { path });
+  return item && <PhotoFacts photo={photoOf({ item, copies: 0 })} />;
+}
+
+function TechnicalFacts({ capsule }: { capsule: Capsule }) {
   const readsLog = useAccess().may("log_read");
   const metadata = Object.entries(capsule.metadata).filter(([name]) => name !== UPLOAD);
   return (
-    <>
-      <dl class="facts">
-        <dt>Type</dt>
-        <dd>{plain(capsule.content_type)}</dd>
-        <dt>Size</dt>
-        <dd>
-          {count(capsule.size, "byte")}, {capsule.encrypted ? "encrypted" : "not encrypted"}
-        </dd>
-        <dt>Added</dt>
-        <dd>
-          <Time ms={capsule.modified_us / 1_000} />
-        </dd>
-        {readsLog && (
-          <>
-            <dt>Log</dt>
-            <dd>
-              <a href={to.entry(capsule.revision)}>Entry {number(capsule.revision)}</a>
-            </dd>
-          </>
-        )}
-        <dt>Paths</dt>
-        <dd>
-          <Paths paths={paths} />
-        </dd>
-        {metadata.map(([name, text]) => (
-          <Fragment key={name}>
-            <dt>“{plain(name)}”</dt>
-            <dd>{plain(text)}</dd>
-          </Fragment>
-        ))}
-      </dl>
-      <details>
-        <summary>UUID and hash</summary>
-        <dl class="facts">
-          <dt>UUID</dt>
+    <dl class="facts">
+      <dt>Type</dt>
+      <dd>{plain(capsule.content_type)}</dd>
+      <dt>Size</dt>
+      <dd>
+        {count(capsule.size, "byte")}, {capsule.encrypted ? "encrypted" : "not encrypted"}
+      </dd>
+      {readsLog && (
+        <>
+          <dt>Log</dt>
           <dd>
-            <code>{capsule.id}</code>
+            <a href={to.entry(capsule.revision)}>Entry {number(capsule.revision)}</a>
           </dd>
-          <dt>BLAKE3</dt>
-          <dd>
-            {capsule.hash ? <code>{capsule.hash}</code> : "Only for readers of the original."}
-          </dd>
-        </dl>
-      </details>
-    </>
+        </>
+      )}
+      {metadata.map(([name, text]) => (
+        <Fragment key={name}>
+          <dt>“{plain(name)}”</dt>
+          <dd>{plain(text)}</dd>
+        </Fragment>
+      ))}
+      <dt>UUID</dt>
+      <dd>
+        <code>{capsule.id}</code>
+      </dd>
+      <dt>BLAKE3</dt>
+      <dd>{capsule.hash ? <code>{capsule.hash}</code> : "Only for readers of the original."}</dd>
+    </dl>
   );
 }

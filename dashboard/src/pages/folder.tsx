@@ -1,25 +1,25 @@
+import { FolderOpen } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
 import { isMedia } from "../capsules/kinds.ts";
 import { nameIn } from "../capsules/path.ts";
+import { inboxOf } from "../capsules/photo-folders.ts";
 import { useSelection } from "../capsules/selection.ts";
 import { CameraOffer } from "../components/capsules/camera-offer.tsx";
 import { FileList } from "../components/capsules/file-list.tsx";
-import { FolderItem } from "../components/capsules/folder-item.tsx";
+import { Folders } from "../components/capsules/folders.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Toolbar } from "../components/capsules/toolbar.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
-import { Command } from "../components/command.tsx";
 import { ConnectLine } from "../components/connect/line.tsx";
+import { Empty } from "../components/empty.tsx";
 import { lazy } from "../components/lazy.tsx";
 import { Problem } from "../components/problem.tsx";
 import { to } from "../route.ts";
 
 const PAGE_ITEMS = 50;
-/** The timeline of all files shows no folder, so its uploads would pile up at the top. */
-const PHOTOS = "/photos/";
 
 const Gallery = lazy(() => import("../components/capsules/gallery.tsx").then((it) => it.Gallery));
 
@@ -43,11 +43,7 @@ export function FolderPage(props: Props) {
   if (own.length > 0 && !own.includes(folder)) {
     return (
       <Frame title={name} path={folder}>
-        <ul class="list files">
-          {own.map((path) => (
-            <FolderItem key={path} path={path} name={path.slice(folder.length, -1)} />
-          ))}
-        </ul>
+        <Folders parent={folder} paths={own} />
         <ConnectLine />
       </Frame>
     );
@@ -81,7 +77,7 @@ function Contents({ folder, after, isTimeline = false }: Props) {
   const { selection, begin } = useSelection();
   // The view decides the buttons, and they must not move under a finger.
   if (listing === null && answer.error === null) return null;
-  const inbox = isTimeline && folder === "/" ? PHOTOS : folder;
+  const inbox = isTimeline ? inboxOf(folder) : folder;
   const switcher = !isTimeline && (isGrid || pictures > 0 || listing?.next) && (
     <button
       type="button"
@@ -104,7 +100,7 @@ function Contents({ folder, after, isTimeline = false }: Props) {
       <UploadList />
       <CameraOffer folder={inbox} />
       {isGrid ? (
-        <Gallery folder={folder} isTimeline={isTimeline} selection={selection}>
+        <Gallery scope={{ folder, recursive: isTimeline }} selection={selection}>
           {switcher}
         </Gallery>
       ) : (
@@ -119,7 +115,7 @@ function Contents({ folder, after, isTimeline = false }: Props) {
           </div>
           <Problem error={answer.error} />
           {listing && capsules.length + folders.length === 0 && (
-            <Empty folder={folder} after={after} />
+            <NoFiles folder={folder} after={after} />
           )}
           <FileList folder={folder} folders={folders} capsules={capsules} selection={selection} />
           <Steps folder={folder} after={after} next={listing?.next ?? null} />
@@ -165,18 +161,18 @@ function Keeping() {
   );
 }
 
-function Empty({ folder, after }: Props) {
+function NoFiles({ folder, after }: Props) {
   const writes = useAccess().may("put", folder);
   if (after !== null) return <p class="empty">This folder has no more files.</p>;
-  if (!writes) return <p class="empty">This folder is empty.</p>;
-  if (folder !== "/")
-    return <p class="empty">This folder is empty. Files that you add appear here.</p>;
   return (
-    <div class="empty">
-      <p>
-        <b>There are no files yet.</b> Add a photo or any other file above, or with this command:
-      </p>
-      <Command>althing file put photo.jpg /photos/photo.jpg</Command>
-    </div>
+    <Empty icon={FolderOpen} title={folder === "/" ? "No files yet" : "This folder is empty"}>
+      {writes ? (
+        <p>
+          Press <b>Add files</b> above, or drop files on this page.
+        </p>
+      ) : (
+        <p>Files appear here when somebody adds them.</p>
+      )}
+    </Empty>
   );
 }

@@ -4,7 +4,8 @@ import type { Capsule } from "../../capsules/types.ts";
 import { to } from "../../route.ts";
 import { plain, size } from "../../words.ts";
 import { Time } from "../time.tsx";
-import { FolderItem } from "./folder-item.tsx";
+import { FileIcon } from "./file-icon.tsx";
+import { Folders } from "./folders.tsx";
 import { SelectionBar } from "./selection-bar.tsx";
 
 interface Props {
@@ -19,9 +20,8 @@ export function FileList({ folder, folders, capsules, selection }: Props) {
   return (
     <>
       {selection && <SelectionBar folder={folder} items={capsules} selection={selection} />}
+      {!selection && <Folders parent={folder} paths={folders} />}
       <ul class="list files">
-        {!selection &&
-          folders.map((path) => <FolderItem key={path} path={path} name={nameIn(path)} />)}
         {capsules.map((capsule, at) => (
           <li key={capsule.path}>
             {selection ? (
@@ -46,6 +46,7 @@ export function FileList({ folder, folders, capsules, selection }: Props) {
 function FileLink({ capsule }: { capsule: Capsule }) {
   return (
     <a href={to.capsule(capsule.path)}>
+      <FileIcon file={capsule} />
       <b>{plain(nameIn(capsule.path))}</b>
       <span class="soft">
         <Time ms={capsule.modified_us / 1_000} />

@@ -1,35 +1,41 @@
+import { Images } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { isDenied } from "../../api.ts";
-import { Album } from "../../capsules/album.ts";
+import { Album, type Scope } from "../../capsules/album.ts";
+import type { Choice } from "../../capsules/choice.ts";
 import { CAPSULES_MAX } from "../../capsules/listing.ts";
-import { nameIn } from "../../capsules/path.ts";
-import type { Photo } from "../../capsules/photo.ts";
+import { folderOf } from "../../capsules/path.ts";
+import { filesOf, type Photo } from "../../capsules/photo.ts";
 import { usePicking } from "../../capsules/picking.ts";
 import type { Selection } from "../../capsules/selection.ts";
 import { positionOf, type Timeline } from "../../capsules/timeline.ts";
 import { useViewed } from "../../capsules/viewed.ts";
 import { useCell } from "../../cell.ts";
 import { to } from "../../route.ts";
-import { count, number, plain } from "../../words.ts";
+import { count, number } from "../../words.ts";
+import { Empty } from "../empty.tsx";
 import { Problem } from "../problem.tsx";
 import { useDeletion } from "./deletion.tsx";
+import { Folders } from "./folders.tsx";
 import { Grid } from "./grid.tsx";
-import { SelectionBar } from "./selection-bar.tsx";
+import { SelectionBar, Sheet } from "./selection-bar.tsx";
+import type { Task } from "./task-form.tsx";
 import { Viewer } from "./viewer.tsx";
 
 interface Props {
-  folder: string;
-  /** Whether the pictures of subfolders show too. */
-  isTimeline: boolean;
+  scope: Scope;
   selection: Selection | null;
+  /** What to do while there are no photos. */
+  advice?: ComponentChildren;
   /** The way to another view. */
-  children: ComponentChildren;
+  children?: ComponentChildren;
 }
 
 /** The pictures and videos of a folder, and the viewer. */
-export function Gallery({ folder, isTimeline, selection, children }: Props) {
-  const album = Album.of({ folder, recursive: isTimeline });
+export function Gallery({ scope, selection, advice, children }: Props) {
+  const { folder } = scope;
+  const album = Album.of(scope);
   useEffect(() => album.follow(), [album]);
   const { timeline, error } = useCell(album.shown);
   if (isDenied(error)) return <Problem error={error} />;
@@ -38,7 +44,7 @@ export function Gallery({ folder, isTimeline, selection, children }: Props) {
       <>
         <div class="strip">{children}</div>
         <Problem error={error} />
-        <p class="soft">Reading the folder…</p>
+        {error === null && <p class="soft">Looking for photos…</p>}
       </>
     );
   }
@@ -52,22 +58,21 @@ export function Gallery({ folder, isTimeline, selection, children }: Props) {
           search for a date.
         </p>
       )}
-      <Photos folder={folder} album={album} timeline={timeline} selection={selection}>
+      <div class="strip">
         {children}
         {folders.length > 0 && (
           <a class="button" href={to.timeline(folder)}>
             Timeline
           </a>
         )}
-        {folders.map((path) => (
-          <a key={path} class="button" href={to.capsule(path)}>
-            {plain(nameIn(path))}/
-          </a>
-        ))}
         <Summary timeline={timeline} />
-      </Photos>
+        <Folders parent={folder} paths={folders} />
+      </div>
+      <Photos folder={folder} album={album} timeline={timeline} selection={selection} />
       {timeline.total === 0 && (
-        <p class="empty">Photos and videos appear here, sorted by the day they were taken.</p>
+        <Empty icon={Images} title="No photos yet">
+          {advice ?? <p>Photos and videos appear here, sorted by the day they were taken.</p>}
+        </Empty>
       )}
     </>
   );
@@ -84,14 +89,26 @@ function Summary({ timeline }: { timeline: Timeline }) {
   );
 }
 
-interface PhotosProps extends Pick<Props, "folder" | "selection" | "children"> {
+interface PhotosProps {
+  folder: string;
+  selection: Selection | null;
   album: Album;
   timeline: Timeline;
 }
 
-function Photos({ folder, album, timeline, selection, children }: PhotosProps) {
+/** A form for the photo in the viewer. It outlives the viewer, which closes when the last photo is hidden. */
+interface OpenTask {
+  task: Task;
+  choice: Choice;
+}
+
+function Photos({ folder, album, timeline, selection }: PhotosProps) {
   const viewed = useViewed();
-  const open = useOpenPhoto(album, timeline, viewed);
+  const [form, setForm] = useState<OpenTask | null>(null);
+  // Hiding a photo turns to its neighbour, even if the form is closed before the album has noticed.
+  const [hiding, setHiding] = useState<{ path: string; next: string | undefined } | null>(null);
+  const successor = hiding?.path === viewed.path ? hiding.next : undefined;
+  const open = useOpenPhoto(album, timeline, viewed, successor);
   const focus = useLastViewed(open?.at ?? -1);
   const picking = usePicking(album, timeline, selection);
   const picked = useCell(album.picked);
@@ -106,6 +123,11 @@ function Photos({ folder, album, timeline, selection, children }: PhotosProps) {
     const next = beside(1) ?? beside(-1);
     if (next) viewed.turnTo(next.path);
     Album.drop([open.photo.path]);
+  };
+  const begin = (task: Task, photo: Photo) => {
+    const choice = { folder: folderOf(photo.path), files: filesOf(photo) };
+    setForm({ task, choice });
+    if (task === "Hide") setHiding({ path: photo.path, next: (beside(1) ?? beside(-1))?.path });
   };
   const selectAll = () => picking?.set({ first: 0, end: timeline.total }, true);
   return (
@@ -129,20 +151,21 @@ function Photos({ folder, album, timeline, selection, children }: PhotosProps) {
         focus={focus}
         picking={picking}
         open={({ path }) => viewed.open(path)}
-      >
-        {children}
-      </Grid>
+      />
       {open && (
         <Viewer
           {...open}
           count={timeline.total}
           step={(by) => viewed.turnTo((beside(by) ?? open.photo).path)}
           remove={remove}
+          begin={(task) => begin(task, open.photo)}
+          isCovered={form !== null}
           close={viewed.close}
         >
           {deletion.status}
         </Viewer>
       )}
+      {form && <Sheet task={form.task} choice={form.choice} close={() => setForm(null)} />}
     </>
   );
 }
@@ -156,20 +179,24 @@ interface OpenPhoto {
 function useOpenPhoto(
   album: Album,
   timeline: Timeline,
-  { path, close }: ReturnType<typeof useViewed>,
+  { path, turnTo, close }: ReturnType<typeof useViewed>,
+  successor: string | undefined,
 ): OpenPhoto | null {
   const last = useRef<OpenPhoto | null>(null);
   const { absent } = useCell(album.shown);
   const isGone = path !== null && path === absent;
+  const hasSuccessor = successor !== undefined;
   useLayoutEffect(() => album.view(path), [album, path]);
   // A photo that another person has deleted must not open again when it comes back.
   useLayoutEffect(() => {
-    if (isGone) close();
+    if (!isGone) return;
+    if (hasSuccessor) turnTo(successor);
+    else close();
   }, [isGone]);
   const at = positionOf(timeline, path) ?? -1;
   const photo = timeline.photos.get(at);
   if (photo) last.current = { photo, at };
-  else if (path === null || isGone) last.current = null;
+  else if (path === null || (isGone && !hasSuccessor)) last.current = null;
   return last.current;
 }
 

@@ -1,17 +1,26 @@
-import type { ComponentChildren, RefObject } from "preact";
+import type { RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { type Layout, layOut, rowAt } from "../../capsules/grid.ts";
+import { layOut, rowAt } from "../../capsules/grid.ts";
 import { nameIn } from "../../capsules/path.ts";
 import type { Photo } from "../../capsules/photo.ts";
 import type { Picking } from "../../capsules/picking.ts";
-import { type Day, positionsIn, type Span, type Timeline } from "../../capsules/timeline.ts";
+import {
+  type Day,
+  noonOf,
+  positionsIn,
+  type Span,
+  type Timeline,
+} from "../../capsules/timeline.ts";
 import { number, plain } from "../../words.ts";
+import { Jump } from "./jump.tsx";
 import { Thumbnail } from "./thumbnail.tsx";
 
 /** Rows exist so far beyond the screen, so that Tab finds the next one. */
 const BEYOND_PIXELS = 400;
 /** The grid is drawn again after so much scrolling. */
 const STEP_PIXELS = 100;
+/** A narrower day has a short date. */
+const LONG_DATE_PIXELS = 300;
 
 const dayFormat = new Intl.DateTimeFormat(undefined, {
   weekday: "short",
@@ -19,7 +28,7 @@ const dayFormat = new Intl.DateTimeFormat(undefined, {
   month: "long",
   year: "numeric",
 });
-const monthFormat = new Intl.DateTimeFormat(undefined, { month: "long", year: "numeric" });
+const shortDayFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
 
 interface Props {
   timeline: Timeline;
@@ -30,19 +39,17 @@ interface Props {
   open: (photo: Photo) => void;
   /** While there is one, a tap selects. */
   picking: Picking | null;
-  /** Stands in the row above the photos. */
-  children: ComponentChildren;
 }
 
 /** Photos by day. Only the rows near the screen exist. */
-export function Grid({ timeline, onScroll, focus, open, picking, children }: Props) {
+export function Grid({ timeline, onScroll, focus, open, picking }: Props) {
   const grid = useRef<HTMLDivElement>(null);
   const { width, from, to } = useWindow(grid);
   const layout = useMemo(
     () => layOut(width > 0 ? timeline.days : [], width),
     [timeline.days, width],
   );
-  const { rows, side, height } = layout;
+  const { rows, tileHeight, height } = layout;
   const near = rows.slice(rowAt(rows, "top", from), rowAt(rows, "top", to) + 1);
   const first = near[0]?.first ?? 0;
   const end = near.at(-1)?.end ?? 0;
@@ -65,33 +72,52 @@ export function Grid({ timeline, onScroll, focus, open, picking, children }: Pro
     wanted.current = null;
     found.focus();
   });
+  const tilesIn = (span: Span) =>
+    positionsIn(span).map((at) => {
+      const photo = timeline.photos.get(at);
+      if (!photo) return <span key={at} class="thumbnail" />;
+      return (
+        <button
+          key={photo.path}
+          type="button"
+          data-at={at}
+          aria-pressed={picking?.has(at)}
+          onClick={(event) => (picking ? picking.toggle(at, event) : open(photo))}
+        >
+          <span class="unseen">{plain(nameIn(photo.path))}</span>
+          <Thumbnail picture={photo} />
+          <Badge photo={photo} />
+        </button>
+      );
+    });
   return (
     <>
-      <div class="strip">
-        <Months layout={layout} scrollTo={scrollTo} />
-        {children}
-      </div>
-      <div ref={grid} class="grid" style={{ height: `${height}px`, "--side": `${side}px` }}>
+      {height > window.innerHeight && (
+        <Jump
+          days={timeline.days}
+          at={rows[rowAt(rows, "top", from + BEYOND_PIXELS + STEP_PIXELS)]?.first ?? 0}
+          scrollTo={(day) => scrollTo(rows[rowAt(rows, "first", day.first)]?.top ?? 0)}
+        />
+      )}
+      <div
+        ref={grid}
+        class="grid"
+        style={{ height: `${height}px`, "--tile-height": `${tileHeight}px` }}
+      >
         {near.map((row) => (
-          <div key={row.top} style={{ top: `${row.top}px` }}>
-            {row.day && <Heading day={row.day} timeline={timeline} picking={picking} />}
-            {positionsIn(row).map((at) => {
-              const photo = timeline.photos.get(at);
-              if (!photo) return <span key={at} class="thumbnail" />;
-              return (
-                <button
-                  key={photo.path}
-                  type="button"
-                  data-at={at}
-                  aria-pressed={picking?.has(at)}
-                  onClick={(event) => (picking ? picking.toggle(at, event) : open(photo))}
-                >
-                  <span class="unseen">{plain(nameIn(photo.path))}</span>
-                  <Thumbnail picture={photo} />
-                  <Badge photo={photo} />
-                </button>
-              );
-            })}
+          <div key={row.top} style={{ top: `${row.top}px`, "--tile-width": `${row.tileWidth}px` }}>
+            {row.days.length === 0 && <div>{tilesIn(row)}</div>}
+            {row.days.map((day) => (
+              <div key={day.date} class="dated">
+                <Heading
+                  day={day}
+                  width={row.days.length === 1 ? width : (day.end - day.first) * row.tileWidth}
+                  timeline={timeline}
+                  picking={picking}
+                />
+                {tilesIn({ first: day.first, end: Math.min(day.end, row.end) })}
+              </div>
+            ))}
           </div>
         ))}
       </div>
@@ -99,11 +125,12 @@ export function Grid({ timeline, onScroll, focus, open, picking, children }: Pro
   );
 }
 
-function noonOf({ date }: Day): Date {
-  return new Date(`${date}T12:00`);
+interface HeadingProps extends Pick<Props, "timeline" | "picking"> {
+  day: Day;
+  width: number;
 }
 
-function Heading({ day, timeline, picking }: Pick<Props, "timeline" | "picking"> & { day: Day }) {
+function Heading({ day, width, timeline, picking }: HeadingProps) {
   const words = dayFormat.format(noonOf(day));
   const guessed = timeline.guessed[day.date] ?? 0;
   return (
@@ -116,7 +143,9 @@ function Heading({ day, timeline, picking }: Pick<Props, "timeline" | "picking">
           onChange={(event) => picking.set(day, event.currentTarget.checked)}
         />
       )}
-      <h2>{words}</h2>
+      <h2 aria-label={words}>
+        {width < LONG_DATE_PIXELS ? shortDayFormat.format(noonOf(day)) : words}
+      </h2>
       {guessed > 0 && (
         <small>{guessed < day.end - day.first ? number(guessed) : "date"} guessed</small>
       )}
@@ -155,33 +184,4 @@ function useWindow(element: RefObject<HTMLElement | null>) {
     };
   }, []);
   return seen;
-}
-
-function Months({ layout, scrollTo }: { layout: Layout; scrollTo: (top: number) => void }) {
-  const options = useMemo(() => {
-    let month = "";
-    return layout.rows.flatMap(({ day, top }) => {
-      if (day === null || day.date.slice(0, 7) === month) return [];
-      month = day.date.slice(0, 7);
-      return (
-        <option key={top} value={top}>
-          {monthFormat.format(noonOf(day))}
-        </option>
-      );
-    });
-  }, [layout]);
-  if (options.length < 3) return null;
-  return (
-    <select
-      class="months"
-      aria-label="Go to a month"
-      onChange={({ currentTarget }) => scrollTo(Number(currentTarget.value))}
-      onBlur={({ currentTarget }) => {
-        currentTarget.selectedIndex = 0;
-      }}
-    >
-      <option value={0}>Month</option>
-      {options}
-    </select>
-  );
 }

@@ -24,7 +24,7 @@ export function Large({ picture }: { picture: Picture }) {
   }
   if (result === null) {
     const small = cachedThumbnail(picture);
-    return typeof small === "string" ? <img src={small} alt="" /> : null;
+    return typeof small === "string" ? <img src={small} alt="" draggable={false} /> : null;
   }
   return (
     <div class="instead">

@@ -4,16 +4,8 @@ import { useAnswer } from "../../answer.ts";
 import { Album } from "../../capsules/album.ts";
 import { isComplete, useBatch } from "../../capsules/batch.ts";
 import type { Choice } from "../../capsules/choice.ts";
-import {
-  hides,
-  leavesVersions,
-  NeedsConsent,
-  objectionTo,
-  planMoves,
-  stepsOf,
-} from "../../capsules/moves.ts";
+import { hides, NeedsConsent, objectionTo, planMoves, stepsOf } from "../../capsules/moves.ts";
 import { folderOf, nameIn, within } from "../../capsules/path.ts";
-import { useLoaded } from "../../loaded.ts";
 import { go, to } from "../../route.ts";
 import { count, plain } from "../../words.ts";
 import { PathField } from "./path-field.tsx";
@@ -86,15 +78,7 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
       {progress.state === "over" && !files && !isComplete(progress.tally) && (
         <p class="soft">To finish, move the folder to the same place again.</p>
       )}
-      {progress.state === "over" && isHiding.current && (
-        <>
-          <InTrash folder={folder} moved={progress.tally.done} />
-          <InSnapshot folder={folder} />
-          <p class="soft">
-            If an app or an import fills the old folder, it may put these files back there.
-          </p>
-        </>
-      )}
+      {progress.state === "over" && isHiding.current && <Traces folder={folder} />}
       {!batch.isBusy && (
         <div class="buttons">
           {isOpen && (
@@ -139,28 +123,26 @@ function Places({ folder, choose }: { folder: string; choose: (folder: string) =
   );
 }
 
+/** Says how files that have left `folder` for a private one could still be seen. */
+export function Traces({ folder }: { folder: string }) {
+  return (
+    <>
+      <InSnapshot folder={folder} />
+      <p class="soft">
+        If an app or an import fills the old folder, it may put these files back there.
+      </p>
+    </>
+  );
+}
+
 function InSnapshot({ folder }: { folder: string }) {
   const { value } = useAnswer("query:folder.snapshots.v1", { path: folder });
-  const [newest] = value?.snapshots.toSorted((one, other) => other.index - one.index) ?? [];
+  const [newest] = [...(value?.snapshots ?? [])].sort((one, other) => other.index - one.index);
   if (newest === undefined) return null;
   return (
     <p class="attention">
       The snapshot {plain(newest.name)} keeps what {plain(newest.folder)} had then. Owners can bring
       that back until the snapshot is removed.
-    </p>
-  );
-}
-
-function InTrash({ folder, moved }: { folder: string; moved: string[] }) {
-  const { result } = useLoaded(() => leavesVersions(folder, moved));
-  if (result instanceof Error) {
-    return <p class="soft">The page could not check the trash for earlier versions.</p>;
-  }
-  if (!result) return null;
-  return (
-    <p class="attention">
-      Earlier versions of these files stay open to others in{" "}
-      <a href={to.trash(folder)}>the trash</a>, until an owner empties it.
     </p>
   );
 }

@@ -42,7 +42,7 @@ export function SelectionBar({
   const toggleAll = () => (whole && !isAll ? whole.select() : selection.set(items, !isAll));
   // In a timeline, a link should open where its files are.
   const shared = commonFolder(files.map(({ path }) => path)) ?? folder;
-  const offered: Record<Task, boolean> = {
+  const offered: Partial<Record<Task, boolean>> = {
     Share: access.mayShare(shared),
     Move: access.may("delete", folder) && access.maySomewhere("put"),
     Date: hasDates && access.may("put", folder),
@@ -87,12 +87,13 @@ export function SelectionBar({
 }
 
 /** While a form is open, the selection behind it cannot change. */
-function Sheet({ close, ...props }: { task: Task; choice: Choice; close: () => void }) {
+export function Sheet({ close, ...props }: { task: Task; choice: Choice; close: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const leavesCopies = props.task === "Move" || props.task === "Delete";
+  const moves = props.task === "Move" || props.task === "Hide";
+  const leavesCopies = moves || props.task === "Delete";
   const { result: copies } = useLoaded(async () => {
     const found = await copiesOf(leavesCopies ? (props.choice.files ?? []) : []);
-    if (props.task !== "Move") return found;
+    if (!moves) return found;
     // The folders hold a NAS's previews, which are hidden along with their photos.
     return { ...found, paths: found.paths.filter((path) => !isFolder(path)) };
   });

@@ -1,18 +1,23 @@
+import { useAccess } from "../../access.ts";
 import type { Choice } from "../../capsules/choice.ts";
 import { lazy } from "../lazy.tsx";
 import { DateForm } from "./date-form.tsx";
 import { DeleteForm } from "./delete-form.tsx";
+import { HideForm } from "./hide-form.tsx";
 import { MoveForm } from "./move-form.tsx";
 
 const ShareForm = lazy(() => import("../people/share-form.tsx").then((it) => it.ShareForm));
 
-export type Task = "Share" | "Move" | "Date" | "Delete";
+export type Task = "Share" | "Hide" | "Move" | "Date" | "Delete";
 
 /** The form of a task, for a folder or for selected files. */
 export function TaskForm({ task, ...props }: { task: Task; choice: Choice; close: () => void }) {
+  const mayShare = useAccess().mayShare(props.choice.folder);
   switch (task) {
     case "Share":
-      return <ShareForm {...props} />;
+      return mayShare ? <ShareForm {...props} /> : <NoSharing {...props} />;
+    case "Hide":
+      return <HideForm {...props} />;
     case "Move":
       return <MoveForm {...props} />;
     case "Date":
@@ -20,4 +25,16 @@ export function TaskForm({ task, ...props }: { task: Task; choice: Choice; close
     case "Delete":
       return <DeleteForm {...props} />;
   }
+}
+
+function NoSharing({ choice, close }: { choice: Choice; close: () => void }) {
+  const remedy = choice.folder === "/" ? "move it into a folder first" : "ask an owner to allow it";
+  return (
+    <div class="card">
+      <p>To share this by a link, {remedy}. You can also download it, and send the file.</p>
+      <button type="button" onClick={close}>
+        Cancel
+      </button>
+    </div>
+  );
 }

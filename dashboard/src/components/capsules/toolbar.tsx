@@ -40,6 +40,7 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
     </button>
   );
   const zip = !isEmpty && <Download label="Download all" start={() => downloadZip(folder)} />;
+  const isCrowded = isGrid || select !== undefined;
   const camera = <Picker label="Take a photo" take={take} isCamera />;
   return (
     <>
@@ -48,7 +49,7 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
         {writes && (
           <Picker label="Add photos" take={take} accept={ROLL} look={isGrid ? "first" : "camera"} />
         )}
-        {writes && !isGrid && camera}
+        {writes && !isCrowded && camera}
         {select && (
           <button type="button" aria-pressed={isSelecting} onClick={select}>
             Select
@@ -71,7 +72,7 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
       {hasOptions && (
         <div class="buttons toolbar">
           {isGrid && <Picker label="Add files" take={take} />}
-          {isGrid && camera}
+          {isCrowded && camera}
           {opener("Folder", "New folder…")}
           {zip}
           {removes && opener("Move", "Rename or move…")}

@@ -1,22 +1,30 @@
+import {
+  ChevronLeft,
+  ChevronRight,
+  Download as DownloadIcon,
+  EyeOff,
+  Info,
+  Share2,
+  Trash2,
+  X,
+} from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
 import { useAnswer } from "../../answer.ts";
 import { download } from "../../capsules/addresses.ts";
-import { nameIn } from "../../capsules/path.ts";
-import { filesOf, type Photo } from "../../capsules/photo.ts";
-import { keyOf } from "../../capsules/thumbnails.ts";
-import { to } from "../../route.ts";
+import { folderOf, nameIn } from "../../capsules/path.ts";
+import type { Photo } from "../../capsules/photo.ts";
+import { isHidden } from "../../capsules/photo-folders.ts";
 import { number, plain } from "../../words.ts";
-import { Time } from "../time.tsx";
-import { DateForm } from "./date-form.tsx";
 import { Download } from "./download.tsx";
-import { Large } from "./large.tsx";
-import { Player } from "./player.tsx";
+import { PhotoDetails } from "./photo-details.tsx";
+import { takenWords } from "./photo-facts.tsx";
+import { Stage } from "./stage.tsx";
+import type { Task } from "./task-form.tsx";
+import "../../style/viewer.css";
 
-const SWIPE_PIXELS = 48;
-/** The height of a player's own controls. */
-const CONTROLS_PIXELS = 80;
+const ICON = { "aria-hidden": true, size: 20 };
 
 interface Props {
   photo: Photo;
@@ -24,28 +32,45 @@ interface Props {
   count: number;
   step: (by: number) => void;
   remove: (hasTrash: boolean) => void;
+  begin: (task: Task) => void;
+  /** Whether the form of a task lies above the viewer, and so owns the keys. */
+  isCovered: boolean;
   close: () => void;
   /** The message about the last deletion. */
   children: ComponentChildren;
 }
 
 /** One photo or video over the whole screen. */
-export function Viewer({ photo, at, count, step, remove, close, children }: Props) {
+export function Viewer({
+  photo,
+  at,
+  count,
+  step,
+  remove,
+  begin,
+  isCovered,
+  close,
+  children,
+}: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const down = useRef<PointerEvent | null>(null);
   const access = useAccess();
   const mayRemove = access.may("delete", photo.path);
-  // Each of these names a path, so it ends with the step to another photo.
-  const [dating, setDating] = useState<string | null>(null);
+  // A member who may not share learns how to get the right. A guest does not.
+  const offersShare = mayRemove || access.mayShare(folderOf(photo.path));
+  const [hasDetails, setDetails] = useState(false);
+  // This names a path, so it ends with the step to another photo.
   const [confirming, setConfirming] = useState<string | null>(null);
   const hasTrash = useHasTrash(photo.path);
-  const name = plain(nameIn(photo.path));
   const askOrRemove = () => (hasTrash ? remove(true) : setConfirming(photo.path));
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+  useLayoutEffect(() => {
+    dialog.current?.showModal();
+    document.documentElement.classList.add("viewing");
+    return () => document.documentElement.classList.remove("viewing");
+  }, []);
   // The focus is lost when its button goes, and the keys must still work.
   useLayoutEffect(() => {
     const press = (event: KeyboardEvent) => {
-      if (event.altKey || event.ctrlKey || event.metaKey) return;
+      if (isCovered || event.altKey || event.ctrlKey || event.metaKey) return;
       // A field and a player have their own use for these keys.
       if (event.target instanceof Element && event.target.closest("form, video")) return;
       if (event.key === "ArrowLeft") step(-1);
@@ -55,105 +80,87 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
     window.addEventListener("keydown", press);
     return () => window.removeEventListener("keydown", press);
   });
-  const lift = (up: PointerEvent) => {
-    if (down.current?.pointerId !== up.pointerId) return;
-    const [right, lower] = [up.clientX - down.current.clientX, up.clientY - down.current.clientY];
-    if (Math.abs(right) > Math.max(SWIPE_PIXELS, Math.abs(lower))) step(right < 0 ? 1 : -1);
-  };
   return (
     <dialog ref={dialog} class="viewer" aria-label="Viewer" onClose={close}>
-      <div class="apart">
+      <div class="viewer-title">
+        <button autofocus type="button" aria-label="Close" onClick={() => dialog.current?.close()}>
+          <X {...ICON} />
+        </button>
         <p aria-live="polite">
-          <b>{name}</b>
+          <b>{takenWords(photo)}</b>
           <small>
-            {number(at + 1)} of {number(count)} · <Time ms={photo.ms} />
-            {photo.guessedFrom && `, guessed from ${photo.guessedFrom}`}
+            {number(at + 1)} of {number(count)} · {plain(photo.camera ?? nameIn(photo.path))}
+            {photo.guessedFrom && ` · date guessed from ${photo.guessedFrom}`}
             {photo.copies > 0 && ` · stored ${number(photo.copies + 1)} times`}
           </small>
         </p>
-        <a href={to.capsule(photo.path)}>Details</a>
-        <button autofocus type="button" onClick={() => dialog.current?.close()}>
-          Close
-        </button>
       </div>
-      <div
-        class="stage"
-        onPointerDown={(event) => {
-          // A second finger zooms.
-          down.current = event.isPrimary && !isOnControls(event) ? event : null;
-        }}
-        onPointerUp={lift}
-      >
-        <Shown key={keyOf(photo)} photo={photo} />
-      </div>
-      {dating === photo.path && (
-        <DateForm files={filesOf(photo)} ms={photo.ms} close={() => setDating(null)} />
-      )}
-      {confirming === photo.path && (
-        <div class="buttons" role="alert">
-          <span>This cannot be undone here.</span>
-          <button type="button" onClick={() => setConfirming(null)}>
-            Keep it
-          </button>
-          <button type="button" class="problem" onClick={() => remove(false)}>
-            Delete it anyway
-          </button>
-        </div>
-      )}
-      {children}
-      <div class="buttons toolbar">
-        <button
-          type="button"
-          aria-label="Previous"
-          aria-disabled={at === 0}
-          onClick={() => step(-1)}
-        >
-          ←
-        </button>
-        <button
-          type="button"
-          aria-label="Next"
-          aria-disabled={at + 1 === count}
-          onClick={() => step(1)}
-        >
-          →
-        </button>
-        <Download key={photo.path} start={() => download(photo.path)} />
-        {access.may("put", photo.path) && (
-          <button type="button" onClick={() => setDating(photo.path)}>
-            Date…
+      <div class="viewer-actions">
+        {offersShare && (
+          <button type="button" onClick={() => begin("Share")}>
+            <Share2 {...ICON} />
+            Share
           </button>
         )}
+        {mayRemove && !isHidden(access, photo.path) && (
+          <button type="button" onClick={() => begin("Hide")}>
+            <EyeOff {...ICON} />
+            Hide
+          </button>
+        )}
+        <Download
+          key={photo.path}
+          icon={<DownloadIcon {...ICON} />}
+          start={() => download(photo.path)}
+        />
         {mayRemove && (
           <button type="button" onClick={askOrRemove}>
+            <Trash2 {...ICON} />
             Delete
           </button>
         )}
+        <button type="button" aria-expanded={hasDetails} onClick={() => setDetails(!hasDetails)}>
+          <Info {...ICON} />
+          Details
+        </button>
+      </div>
+      <div class="viewer-body">
+        <div class="viewer-photo">
+          <Stage photo={photo} step={step} />
+          <button
+            type="button"
+            aria-label="Previous"
+            aria-disabled={at === 0}
+            onClick={() => step(-1)}
+          >
+            <ChevronLeft {...ICON} />
+          </button>
+          <button
+            type="button"
+            aria-label="Next"
+            aria-disabled={at + 1 === count}
+            onClick={() => step(1)}
+          >
+            <ChevronRight {...ICON} />
+          </button>
+        </div>
+        {hasDetails && <PhotoDetails key={photo.path} photo={photo} />}
+      </div>
+      <div class="viewer-notes">
+        {confirming === photo.path && (
+          <div class="buttons" role="alert">
+            <span>This cannot be undone here.</span>
+            <button type="button" onClick={() => setConfirming(null)}>
+              Keep it
+            </button>
+            <button type="button" class="problem" onClick={() => remove(false)}>
+              Delete it anyway
+            </button>
+          </div>
+        )}
+        {children}
       </div>
     </dialog>
-  );
-}
-
-/** Dragging there seeks. */
-function isOnControls({ target, offsetY }: PointerEvent): boolean {
-  return target instanceof HTMLVideoElement && offsetY > target.clientHeight - CONTROLS_PIXELS;
-}
-
-function Shown({ photo }: { photo: Photo }) {
-  const [isMoving, setMoving] = useState(false);
-  if (photo.kind === "video") return <Player path={photo.path} autoplay />;
-  return (
-    <>
-      <Large picture={photo} />
-      {isMoving && photo.motion && (
-        <Player path={photo.motion.path} autoplay onEnded={() => setMoving(false)} />
-      )}
-      {photo.motion && (
-        <button type="button" onClick={() => setMoving(!isMoving)}>
-          {isMoving ? "Show the picture" : "Play Live Photo"}
-        </button>
-      )}
-    </>
   );
 }
 

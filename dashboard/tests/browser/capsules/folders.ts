@@ -4,6 +4,7 @@ import { to } from "../../../src/route.ts";
 import { SIZES, type Size } from "../../support/browser.ts";
 import { choose, goTo, ODD, ODD_SHOWN, press, type Shelf } from "../../support/capsules.ts";
 import { checkAccess, checkWidth } from "../../support/checks.ts";
+import { offered } from "../../support/navigation.ts";
 
 /** Each page, and words that are there once it is complete. */
 const PAGES: [hash: string, words: string][] = [
@@ -12,7 +13,7 @@ const PAGES: [hash: string, words: string][] = [
   ["#/policies", "resize runs with width 64."],
   [to.capsule(`/${ODD}/${ODD}`), "Download"],
   ["#/store", "Free space"],
-  ["#/datasets", "There are no datasets yet."],
+  ["#/datasets", "No datasets yet"],
 ];
 
 export function folders(shelf: Shelf): void {
@@ -26,7 +27,7 @@ export function folders(shelf: Shelf): void {
         await checkWidth(page, hash);
         await checkAccess(page, hash);
       }
-      const menu = page.getByRole("navigation", { name: "Pages" });
+      const menu = page.getByRole("navigation", { name: "Pages", exact: true });
       assert.ok(await menu.evaluate((bar) => bar.scrollWidth <= bar.clientWidth));
     });
   }
@@ -34,19 +35,19 @@ export function folders(shelf: Shelf): void {
   test("odd names are text, and the keyboard follows their links", async (t) => {
     await shelf.put("/gap//a", "behind two slashes");
     const page = await shelf.open(t, "#/files");
-    for (const name of [`${ODD_SHOWN}/`, "bytes"])
+    for (const name of [`${ODD_SHOWN} 1 file`, "bytes"])
       await page.getByRole("link", { name }).press("Enter");
     assert.equal(await page.locator("pre").innerText(), ODD_SHOWN);
     assert.equal(await page.locator("#page img").count(), 0);
     await page.getByLabel("Parent folders").getByText("Files").press("Enter");
-    for (const name of ["gap/", "(no name)/", "bytes"])
+    for (const name of ["gap 1 file", "(no name) 1 file", "bytes"])
       await page.getByRole("link", { name }).press("Enter");
     await page.getByText("behind two slashes").waitFor();
   });
 
   test("a folder fills while it is open, and has pages", async (t) => {
     const page = await shelf.open(t, "#/files/many/");
-    await page.getByText("This folder is empty.").waitFor();
+    await page.getByText("This folder is empty").waitFor();
     for (let name = 10; name <= 60; name += 1) await shelf.put(`/many/${name}.txt`, "");
     await page.getByRole("link", { name: "Next page" }).click();
     await page.getByText("60.txt").waitFor();
@@ -73,7 +74,7 @@ export function folders(shelf: Shelf): void {
     assert.equal(String(await shelf.get("/notes/b")), "b");
     await page.goBack();
     await page.getByText("There is no file at this path.").waitFor();
-    await goTo(page, to.house);
+    await goTo(page, to.log);
     for (const words of [
       "put the file /notes/b",
       "moved /notes/a to /notes/c",
@@ -91,8 +92,8 @@ export function folders(shelf: Shelf): void {
     const signedIn = { page: async () => `${node.address}/#token=${token}` };
     const page = await shelf.open(t, "#/", "phone", signedIn);
     await page.getByRole("heading", { name: "phone" }).waitFor();
-    assert.deepEqual(await page.locator("#page > nav :is(a, button)").allInnerTexts(), ["Files"]);
-    await page.getByText("This folder is empty.").waitFor();
+    assert.deepEqual(await offered(page), ["Files", "Phones and computers"]);
+    await page.getByText("This folder is empty").waitFor();
     await choose(page, [["a.txt", "secret"]]);
     await page.locator(".files").getByText("a.txt").click();
     await page.getByText("which requires the grant sys/get_raw").waitFor();
@@ -110,9 +111,9 @@ export function folders(shelf: Shelf): void {
     const page = await shelf.open(t, "#/", "phone", {
       page: async () => `${node.address}/#token=${token}`,
     });
-    await page.getByText("albums/sea/").waitFor();
-    await page.getByText("albums/snow/").click();
-    await page.getByText("This folder is empty.").waitFor();
+    await page.getByText("albums/sea").waitFor();
+    await page.getByText("albums/snow").click();
+    await page.getByText("This folder is empty").waitFor();
     assert.equal(await page.getByText(/Add files|Trash|may not/).count(), 0);
   });
 }

@@ -30,7 +30,7 @@ export function gallery(shelf: Shelf): void {
     ];
     await choose(page, photos, "Add photos");
     await tile(page, "a.jpg").locator("img").waitFor();
-    await page.locator(".grid", { hasText: /1 July 2024.*2 May 2023/ }).waitFor();
+    await page.locator(".grid", { hasText: /1 Jul 2024.*2 May 2023/ }).waitFor();
     await checkWidth(page, "the grid");
     await checkAccess(page, "the grid");
     await tile(page, "b.jpg").tap();

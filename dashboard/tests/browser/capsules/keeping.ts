@@ -7,7 +7,7 @@ export function keeping(shelf: Shelf): void {
 
   test("a person takes a snapshot, sees the changes since, and rolls back", async (t) => {
     const page = await shelf.open(t, "#/datasets", "phone");
-    await page.getByText("There are no datasets yet.").waitFor();
+    await page.getByText("No datasets yet").waitFor();
     await node.deploy("zfs");
     await node.run("zfs", "list", "--yes");
     await shelf.put(`/zfs/notes/${ODD}`, "abc");
@@ -31,6 +31,7 @@ export function keeping(shelf: Shelf): void {
     await node.call("action:policy.set.v1", { prefix: "/coded", policy });
     await shelf.put("/coded/a.txt", "one node cannot keep three shards");
     const page = await shelf.open(t, "#/files/coded/a.txt", "phone");
+    await page.getByText("Technical details").click();
     await page.getByText("The program placement decides with scheme 2+1.").waitFor();
     await page.getByText("Where it is stored").click();
     await page.getByText(/1 full copy\. This is the default, because .* 2\+1/).waitFor();

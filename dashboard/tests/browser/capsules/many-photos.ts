@@ -28,7 +28,9 @@ export function manyPhotos(world: MadeUpWorld): void {
     assert.ok(tiles < 60 && heap < 64, `${tiles} tiles, ${heap} MiB`);
     // The 200 screens have 6,000 tiles. The server hears late of a request that was cancelled.
     assert.ok(reads < 600 && openMax <= 6, `${reads} reads, ${openMax} at once`);
-    await page.getByLabel("Go to a month").selectOption({ label: "July 2020" });
+    await page.getByLabel("Go to a year").selectOption("2020");
+    await page.getByRole("heading", { name: "December 31, 2020" }).waitFor();
+    await page.getByLabel("Go to a month").selectOption({ label: "Jul" });
     await page.getByRole("heading", { name: "July 31, 2020" }).waitFor();
     await page.getByRole("button", { name: "Select", exact: true }).click();
     await page.getByRole("button", { name: "Select all", exact: true }).click();

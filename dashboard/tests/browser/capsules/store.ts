@@ -31,11 +31,11 @@ export function store(shelf: Shelf): void {
     await page.getByText("Its publisher is no longer trusted").waitFor();
   });
 
-  test("the first page leads to the store, which verifies and frees space", async (t) => {
+  test("the Machines screen leads to the store, which verifies and frees space", async (t) => {
     await shelf.put("/gone", "bytes that no other capsule has");
     await node.call("action:capsule.remove.v1", { path: "/gone" });
     await node.call("action:trash.empty.v1", { path: "/gone" });
-    const page = await shelf.open(t, "#/");
+    const page = await shelf.open(t, "#/machines");
     await page.getByRole("link", { name: "Storage" }).click();
     await press(page, "Verify the copies");
     await page.getByText(/kitchen: read [1-9].* No files are damaged/).waitFor();
@@ -52,9 +52,9 @@ export function store(shelf: Shelf): void {
     t.after(() => Promise.all([first.remove(), second.remove()]));
     await first.up();
     const page = await shelf.open(t, "#/files", "phone", first);
-    await page.getByText("There are no files yet.").waitFor();
+    await page.getByText("No files yet").waitFor();
     await goTo(page, "#/policies");
-    await page.getByText("There are no policies yet.").waitFor();
+    await page.getByText("No policies yet").waitFor();
     await first.fetch("/v1/capsules/a", { method: "PUT", body: "abc" });
     await second.join(first);
     await goTo(page, "#/store");

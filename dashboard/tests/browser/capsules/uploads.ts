@@ -33,7 +33,7 @@ export function uploads(shelf: Shelf): void {
 
   test("dropped files are added, unless they are too many", async (t) => {
     const page = await shelf.open(t, "#/files/dropped/");
-    await page.getByText("This folder is empty.").waitFor();
+    await page.getByText("This folder is empty").waitFor();
     await page.evaluate(drop, 1_001);
     await page.getByText("at most 1,000 files can be queued").waitFor();
     await page.evaluate(drop, 2);

@@ -21,18 +21,19 @@ export function dates(family: Family): void {
     const page = await family.phoneOf("ben", t, "#/files/archive/");
     await page.getByRole("link", { name: "Timeline" }).tap();
     await page
-      .locator(".grid", { hasText: /date guessed.*gran.*4 July 2019paris.*1965wedding/ })
+      .locator(".grid", { hasText: /date guessed.*gran.*4 Jul 2019paris.*1965wedding/ })
       .waitFor();
     await tile(page, "gran.jpg").tap();
     await page.getByText("guessed from the upload").waitFor();
-    await press(page, "Date…");
+    await press(page, "Details");
+    await press(page, "Change the date…");
     await page.getByLabel("Taken on").fill("1950-03-02");
     // In the field, this key must not delete the photo.
     await page.keyboard.press("Delete");
     await page.getByLabel("Taken on").fill("1950-03-02");
     await checkPage(page);
     await press(page, "Save the date");
-    await page.getByText("3 of 3 · 2 Mar 1950", { exact: true }).waitFor();
+    await page.locator(".viewer-title", { hasText: /^2 March 1950.*3 of 3 · gran.jpg$/ }).waitFor();
     await page.goBack();
     await find(page, "March 1950");
     await page.getByText("To find pictures by date, write it like").waitFor();

@@ -39,7 +39,7 @@ export function sharing(family: Family): void {
 
     // Once only the video's date is a guess, the tiles stay in their places.
     await page.waitForFunction(
-      () => document.querySelector(".grid > div")?.querySelectorAll("button").length === 1,
+      () => document.querySelector(".grid .dated")?.querySelectorAll("button").length === 1,
     );
     await tile(page, "hidden-9.jpg").locator("img").waitFor();
     await press(page, "Select");
@@ -81,7 +81,7 @@ export function sharing(family: Family): void {
       await find(other, "2022-08-13");
       await other.getByText("No picture or video was taken then.").waitFor();
       await goTo(other, "#/trash/photos/summer/");
-      await other.getByText("The trash is empty.").waitFor();
+      await other.getByText("The trash is empty").waitFor();
     }
     const [, token] = link.split("#token=");
     const thumbnail = (path: string) =>

@@ -1,0 +1,88 @@
+// The Photos page, its viewer and the covers of folders, against a real node.
+
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import type { Page } from "playwright-core";
+import { textOf } from "./support/browser.ts";
+import { press } from "./support/capsules.ts";
+import { checkAccess } from "./support/checks.ts";
+import { Family } from "./support/family.ts";
+import { placeAt, tile } from "./support/photos.ts";
+
+const family = new Family();
+
+before(async () => {
+  await family.begin();
+  const paths = [
+    "/photos/sea.jpg",
+    "/photos/ann/pixel/own.jpg",
+    "/photos/ann/secret.jpg",
+    "/receipts/bill.jpg",
+  ];
+  for (const [at, path] of paths.entries())
+    await family.put(path, placeAt(`2020:01:0${at + 1} 12:00:00`));
+  await family.node.run("camera", "add", "/photos/ann/pixel");
+  await family.node.run("private", "add", "/photos/ann", "ann");
+});
+after(() => family.end());
+
+async function namesIn(page: Page, selector: string): Promise<string[]> {
+  await page.locator(`${selector} img`).first().waitFor();
+  return (await page.locator(`${selector} .unseen`).allTextContents()).sort();
+}
+
+test("Photos adds one's own camera, while the home page and covers show nothing private", async (t) => {
+  const page = await family.phoneOf("ann", t, "#/");
+  assert.deepEqual(await namesIn(page, ".recent-photos"), ["sea.jpg"]);
+  await page.getByRole("link", { name: "sea.jpg" }).tap();
+  await page.getByRole("dialog").getByRole("img", { name: "sea.jpg" }).waitFor();
+  await press(page, "Close");
+  await page.locator(".recent-photos").getByText("See all").tap();
+  assert.deepEqual(await namesIn(page, ".grid"), ["own.jpg", "sea.jpg"]);
+  await page.getByRole("link", { name: "Folders" }).tap();
+  await page.getByRole("link", { name: "photos 1 photo" }).locator("img").tap();
+  await page.getByRole("link", { name: "ann Private" }).waitFor();
+  assert.deepEqual(await namesIn(await family.open(t, "#/photos"), ".grid"), ["sea.jpg"]);
+});
+
+test("the viewer shares one photo, hides it, and goes on to the next", async (t) => {
+  await family.put("/walk/a.jpg", placeAt("2021:01:02 12:00:00"));
+  await family.put("/walk/b.jpg", placeAt("2021:01:01 12:00:00"));
+  const page = await family.phoneOf("ann", t, "#/files/walk/");
+  await tile(page, "a.jpg").tap();
+  for (const button of ["Share", "Create the link"]) await press(page, button);
+  const guest = await family.follow(t, await page.locator(".secret code").innerText());
+  assert.deepEqual(await namesIn(guest, ".grid"), ["a.jpg"]);
+  // Under a form, this key must not delete the photo.
+  await page.keyboard.press("Delete");
+  await page.keyboard.press("Escape");
+  await page.locator("dialog.task").waitFor({ state: "detached" });
+  await press(page, "Hide");
+  await page.getByLabel("/home/ann/hidden/").check();
+  await checkAccess(page, "hiding");
+  await press(page, "Hide it");
+  await page.locator(".stage").getByAltText("b.jpg").waitFor();
+  await press(page, "Done");
+  assert.deepEqual(await family.tree("/home/ann/"), ["/home/ann/hidden/a.jpg"]);
+  assert.deepEqual(await family.tree("/walk/"), ["/walk/b.jpg"]);
+});
+
+test("a member learns what sharing and hiding need, and sees technical details only on request", async (t) => {
+  const page = await family.phoneOf("ben", t, "#/files/photos/");
+  await tile(page, "sea.jpg").tap();
+  for (const [button, words] of Object.entries({
+    Share: "ask an owner",
+    Hide: "you have none yet",
+  })) {
+    await press(page, button);
+    await page.getByText(words).waitFor();
+    await press(page, "Cancel");
+  }
+  await press(page, "Details");
+  await page.getByRole("link", { name: "sea.jpg" }).tap();
+  await page.getByText("Technical details").waitFor();
+  await page.getByText("1 January 2020").waitFor();
+  assert.doesNotMatch(await textOf(page), /aes-256|UUID/);
+  await page.getByText("Technical details").tap();
+  assert.match(await textOf(page), /aes-256/);
+});

@@ -40,8 +40,6 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
     </button>
   );
   const zip = !isEmpty && <Download label="Download all" start={() => downloadZip(folder)} />;
-  const isCrowded = isGrid || select !== undefined;
-  const camera = <Picker label="Take a photo" take={take} isCamera />;
   return (
     <>
       <div class={isDragging ? "buttons toolbar dragging" : "buttons toolbar"}>
@@ -49,7 +47,6 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
         {writes && (
           <Picker label="Add photos" take={take} accept={ROLL} look={isGrid ? "first" : "camera"} />
         )}
-        {writes && !isCrowded && camera}
         {select && (
           <button type="button" aria-pressed={isSelecting} onClick={select}>
             Select
@@ -72,7 +69,7 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
       {hasOptions && (
         <div class="buttons toolbar">
           {isGrid && <Picker label="Add files" take={take} />}
-          {isCrowded && camera}
+          <Picker label="Take a photo" take={take} isCamera />
           {opener("Folder", "New folder…")}
           {zip}
           {removes && opener("Move", "Rename or move…")}

@@ -1,14 +1,15 @@
 import { defineConfig } from "vite";
+import { TARGETS, tellOldBrowsers } from "./vite.browsers.ts";
 import { installable } from "./vite.installable.ts";
 
 // The node that `npm run dev` takes its answers from.
 const node = process.env.ALTHING_URL ?? "http://127.0.0.1:3000";
 
 export default defineConfig({
-  plugins: [installable()],
+  plugins: [tellOldBrowsers(), installable()],
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   build: {
-    target: "es2022",
+    target: TARGETS,
     // The page's content security policy allows no inline script and no data in place of a file.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },

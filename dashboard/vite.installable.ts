@@ -41,7 +41,7 @@ function manifest(svg: string, png: string): string {
   return JSON.stringify({
     name: "Althing",
     start_url: "/",
-    // On an iPhone, a standalone app has its own storage, and so it would not be signed in.
+    // Keeps the back button. An iPhone may open a standalone app anyway, with its own storage: a code signs that in.
     display: "minimal-ui",
     theme_color: "#2f6b4f",
     icons: [

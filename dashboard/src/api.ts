@@ -6,6 +6,7 @@ import { check } from "./moving/move.ts";
 import { server } from "./moving/server.ts";
 import type { Input, Operation, OperationWithOptionalInput, Output } from "./operations.ts";
 import { signOut, token } from "./session.ts";
+import { firstOf } from "./signals.ts";
 
 /** How old an answer may be. Pages read what this node has: that works without a leader, too. */
 export type Freshness = "local" | "linearizable";
@@ -101,7 +102,7 @@ export async function atAnyMember<T>(read: () => Promise<T>): Promise<T> {
 export async function request(path: string, options: RequestInit): Promise<Response> {
   const used = token.value;
   const at = server.value;
-  const signal = options.signal ? AbortSignal.any([options.signal, at.left]) : at.left;
+  const signal = options.signal ? firstOf(options.signal, at.left) : at.left;
   const headers = { ...options.headers, authorization: `Bearer ${used}` };
   let response: Response;
   try {

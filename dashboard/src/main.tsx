@@ -1,5 +1,9 @@
+import "./arrays.ts";
 import { render } from "preact";
 import { App } from "./app.tsx";
+import { trackUnfinished } from "./capsules/unfinished.ts";
+import { staySignedIn } from "./codes.ts";
+import { UnfinishedUploads } from "./components/capsules/unfinished.tsx";
 import { follow } from "./live.ts";
 import { keepPage } from "./moving/keep.ts";
 import { watchServer } from "./moving/watch.ts";
@@ -21,12 +25,22 @@ import "./style/jobs.css";
 import "./style/alarms.css";
 import "./style/automations.css";
 
-// First of all the token leaves the address.
-startSession();
-startRoute();
-follow();
-watchServer();
-keepPage();
-
+// In a browser that is too old, a note has taken the root's place.
 const root = document.getElementById("page");
-if (root) render(<App />, root);
+if (root) {
+  // First of all the token leaves the address.
+  startSession();
+  startRoute();
+  follow();
+  watchServer();
+  keepPage();
+  staySignedIn();
+  trackUnfinished();
+  render(
+    <>
+      <App />
+      <UnfinishedUploads />
+    </>,
+    root,
+  );
+}

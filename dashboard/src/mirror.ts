@@ -5,6 +5,7 @@ import { Cell } from "./cell.ts";
 import { type EntryPage, ownerOf, type TreeEntry } from "./entries.ts";
 import { Fallback } from "./fallback.ts";
 import { asError, sleep } from "./live.ts";
+import { firstOf } from "./signals.ts";
 import { inSlot, listen } from "./stream.ts";
 import { number } from "./words.ts";
 
@@ -63,7 +64,7 @@ export class Mirror<T> {
   /** The list begins after the watch, so no change falls between them. */
   private watch(outer: AbortSignal): Promise<void> {
     const stop = new AbortController();
-    const signal = AbortSignal.any([outer, stop.signal]);
+    const signal = firstOf(outer, stop.signal);
     const query = new URLSearchParams({ prefix: this.folder });
     if (this.isListed) query.set("from", String(this.from));
     return new Promise<void>((resolve, reject) => {

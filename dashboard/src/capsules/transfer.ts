@@ -3,6 +3,7 @@
 import { Away, call, fetchOk, hasCause, isKind } from "../api.ts";
 import { readPiece } from "../bytes.ts";
 import type { Input, Operation, Output } from "../operations.ts";
+import { firstOf, timeout } from "../signals.ts";
 import { localTime } from "../words.ts";
 import { isMedia } from "./kinds.ts";
 import { addressOf, marked } from "./path.ts";
@@ -114,9 +115,9 @@ export class Transfer {
     // With the size, the node can choose machines that have room.
     const [offset, size] = [String(this.sent), String(this.file.size)];
     const address = addressOf(this.path, { upload: this.name, size, offset });
-    const late = AbortSignal.timeout(PIECE_MS_MAX);
+    const late = timeout(PIECE_MS_MAX);
     try {
-      await fetchOk(address, { method: "PUT", body, signal: AbortSignal.any([stop, late]) });
+      await fetchOk(address, { method: "PUT", body, signal: firstOf(stop, late) });
     } catch (error) {
       throw late.aborted ? new Away("The node is not responding.") : error;
     }

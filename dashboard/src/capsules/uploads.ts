@@ -5,6 +5,8 @@ import { Away, isKind } from "../api.ts";
 import { Cell } from "../cell.ts";
 import { asError, sleep } from "../live.ts";
 import { server } from "../moving/server.ts";
+import { firstOf } from "../signals.ts";
+import { keepAwake } from "./awake.ts";
 import { Transfer } from "./transfer.ts";
 import { Twins } from "./twins.ts";
 
@@ -76,12 +78,11 @@ async function work(): Promise<void> {
   // A page that is loaded again has lost its files, so the browser asks first.
   const warn = (event: Event) => event.preventDefault();
   window.addEventListener("beforeunload", warn);
-  // A phone stops the page when its screen goes dark.
-  const awake = navigator.wakeLock?.request().catch(() => null);
+  const letSleep = keepAwake();
   const next = () => uploads.value.find(({ state }) => state === "waiting");
   for (let upload = next(); upload; upload = next()) await send(upload);
   window.removeEventListener("beforeunload", warn);
-  void awake?.then((lock) => lock?.release());
+  letSleep();
   isWorking = false;
   refreshAll();
 }
@@ -103,9 +104,6 @@ async function send(upload: Upload): Promise<void> {
       set(upload, passes ? "interrupted" : "failed", asError(error));
       if (!passes) return;
     }
-    await sleep(
-      Math.min(PAUSE_MIN_MS * 2 ** failures, PAUSE_MAX_MS),
-      AbortSignal.any([signal, left]),
-    );
+    await sleep(Math.min(PAUSE_MIN_MS * 2 ** failures, PAUSE_MAX_MS), firstOf(signal, left));
   }
 }

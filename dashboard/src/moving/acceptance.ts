@@ -1,6 +1,7 @@
 // Which members accept the token. Most tokens work at all of them, but some at one node only.
 
 import { lastAcceptor, rememberAcceptor, token } from "../session.ts";
+import { timeout } from "../signals.ts";
 import { hasOtherMembers, members } from "./identity.ts";
 import { identify } from "./probe.ts";
 import type { Server } from "./server.ts";
@@ -40,7 +41,7 @@ export async function introduce(origin: string, node: string): Promise<boolean> 
     headers: { authorization: `Bearer ${token.value}` },
     body: JSON.stringify({ operation: "query:access.key.v1", read: "linearizable" }),
     credentials: "omit",
-    signal: AbortSignal.timeout(CATCH_UP_MS_MAX),
+    signal: timeout(CATCH_UP_MS_MAX),
   }).catch(() => null);
   if (response?.status === 401) refusers.add(node);
   return !refusers.has(node);

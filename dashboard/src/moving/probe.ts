@@ -1,5 +1,6 @@
 // Questions about a machine's health. They carry no token, so it does not matter who hears them.
 
+import { timeout } from "../signals.ts";
 import { type Identity, isIdentity } from "./identity.ts";
 
 const PROBE_MS_MAX = 15_000;
@@ -32,7 +33,7 @@ export async function answersApart(origin: string): Promise<boolean> {
 }
 
 function get(url: string, options: RequestInit = {}): Promise<Response | null> {
-  const signal = AbortSignal.timeout(PROBE_MS_MAX);
+  const signal = timeout(PROBE_MS_MAX);
   const plain = { cache: "no-store", credentials: "omit", redirect: "error", signal } as const;
   return fetch(url, { ...plain, ...options }).catch(() => null);
 }

@@ -1,81 +1,135 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { isKind } from "../api.ts";
 import { useCell } from "../cell.ts";
+import { redeem } from "../codes.ts";
 import { Command } from "../components/command.tsx";
 import { Warned } from "../components/warned.tsx";
+import { asError } from "../live.ts";
 import { route } from "../route.ts";
 import { refusal, signIn, tokenIn } from "../session.ts";
+import { plain } from "../words.ts";
+import "../style/sign-in.css";
 
 export function SignInPage() {
   const why = useCell(refusal);
   const isForApp = useCell(route).page === "open-app";
-  const field = useRef<HTMLInputElement>(null);
-  const [text, setText] = useState("");
   useEffect(() => {
     document.title = "Sign in · Althing";
-    field.current?.focus();
   }, []);
-  const submit = (event: Event) => {
-    event.preventDefault();
-    signIn(tokenIn(text));
-  };
-  const elsewhere = otherNode(text);
   return (
     <main class="sign-in">
       <h1>Sign in</h1>
+      <p>
+        {matchMedia("(display-mode: standalone)").matches
+          ? "Welcome. This icon has its own sign-in, apart from your browser's. A short code lets you in."
+          : "Welcome. Whether this device is new or has forgotten you, a short code lets you in."}
+      </p>
       {why !== null && (
         <p class="problem" role="alert">
           {why}
         </p>
       )}
       {isForApp && <p>The app opens as soon as you are signed in.</p>}
-      <Way />
-      <form onSubmit={submit}>
-        <label class="field">
-          <span>Or paste the address, or a token</span>
-          <input
-            ref={field}
-            type="password"
-            autocomplete="off"
-            required
-            value={text}
-            onInput={(event) => setText(event.currentTarget.value)}
-          />
-        </label>
-        {elsewhere !== null && (
-          <p class="hint">This address belongs to another node, {elsewhere}. Open it directly.</p>
-        )}
-        <button type="submit">Sign in</button>
-      </form>
+      <Form />
+      <Help />
       <Warned />
     </main>
   );
 }
 
-/** How to sign in. The address from `althing page` has full access, so it is only for the node's own machine. */
-function Way() {
-  if (["localhost", "127.0.0.1", "[::1]"].includes(location.hostname)) {
-    return (
-      <>
-        <p>
-          On the machine that this node runs on, this command prints an address that signs you in:
-        </p>
-        <Command>althing page</Command>
-      </>
-    );
-  }
+function Form() {
+  const field = useRef<HTMLInputElement>(null);
+  const [code, setCode] = useState("");
+  const [pasted, setPasted] = useState("");
+  const [isWaiting, setWaiting] = useState(false);
+  useEffect(() => field.current?.focus(), []);
+  const submit = async (event: Event) => {
+    event.preventDefault();
+    // People paste a link into whichever field has the focus.
+    if (code === "" || code.includes("althing_")) return signIn(tokenIn(code || pasted));
+    refusal.value = null;
+    setWaiting(true);
+    try {
+      signIn(await redeem(code));
+    } catch (error) {
+      refusal.value = isKind(error, "denied")
+        ? "That code did not work. Check the letters, or get a new one: a code works once, for a few minutes."
+        : `Not signed in: ${plain(asError(error).message)}`;
+      setWaiting(false);
+    }
+  };
+  const elsewhere = otherNode(code || pasted);
+  return (
+    <form class="card" onSubmit={submit}>
+      <label class="field">
+        <span>Your code</span>
+        <input
+          ref={field}
+          class="code"
+          placeholder="xxxx-xxxx-xxxx"
+          autocomplete="one-time-code"
+          autocapitalize="none"
+          spellcheck={false}
+          required={pasted === ""}
+          value={code}
+          onInput={(event) => {
+            setCode(event.currentTarget.value);
+            setPasted("");
+          }}
+        />
+      </label>
+      <label class="field">
+        <span>Or paste the address, or a token</span>
+        <input
+          type="password"
+          autocomplete="off"
+          value={pasted}
+          onInput={(event) => {
+            setPasted(event.currentTarget.value);
+            setCode("");
+          }}
+        />
+      </label>
+      {elsewhere !== null && (
+        <p class="hint">This address belongs to another node, {elsewhere}. Open it directly.</p>
+      )}
+      <button type="submit" disabled={isWaiting}>
+        Sign in
+      </button>
+    </form>
+  );
+}
+
+function Help() {
+  // The address from `althing page` has full access, so it is only for the node's own machine.
+  const isOnNode = ["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);
   return (
     <>
+      <h2>Where do I get a code?</h2>
       <p>
-        On the machine that this node runs on, this command shows a code for this device to scan:
+        If you are signed in somewhere else, open <b>Phones and computers</b> there, and press{" "}
+        <b>Show a code</b>.
       </p>
-      <Command>althing token new phone --role household --qr</Command>
+      <p>
+        Or ask whoever looks after the house. Under <b>People</b>, they can show your code, or{" "}
+        <b>Add a person</b> if you are new.
+      </p>
+      {isOnNode && (
+        <>
+          <p>If this is your machine, this command prints an address that signs you in:</p>
+          <Command>althing page</Command>
+        </>
+      )}
     </>
   );
 }
 
 /** The host in a pasted address, when it is not the one of this page. */
 function otherNode(text: string): string | null {
-  if (!URL.canParse(text.trim())) return null;
-  const { host, port } = new URL(text.trim());
-  return port === location.port ? null : host;
+  try {
+    const { host, port } = new URL(text.trim());
+    return port === location.port ? null : host;
+  } catch {
+    return null;
+  }
 }

@@ -48,7 +48,8 @@ export function phone(_: World): void {
       await page.getByText("/notes/hall").first().waitFor();
       await node.run("token", "revoke", "phone");
       await page.getByText("It may have expired or been revoked.").waitFor();
-      await page.getByText("althing token new phone --role household --qr").waitFor();
+      await page.getByLabel("Your code").waitFor();
+      assert.equal(await page.getByText(/althing (page|token)/).count(), 0);
       await context.close();
     });
 

@@ -74,7 +74,7 @@ export class MadeUpNode {
     this.tell("log", { index: this.home.log.last });
   }
 
-  private tell(event: string, data: object, streams: Iterable<ServerResponse> = this.streams) {
+  tell(event: string, data: object, streams: Iterable<ServerResponse> = this.streams) {
     const text = `event: ${event}\nid: ${this.home.log.last}\ndata: ${JSON.stringify(data)}\n\n`;
     for (const stream of streams) stream.write(text);
   }
@@ -86,6 +86,7 @@ export class MadeUpNode {
     if (request.headers.authorization !== `Bearer ${TOKEN}`) {
       return send(response, 401, { error: { kind: "denied", message: "the token is unknown" } });
     }
+    if (path === "/v1/sign-in/spare") return send(response, 200, {});
     if (path === "/v1/live") return this.live(response);
     if (path === "/v1/board/screen.png") {
       response.writeHead(200, { "content-type": "image/png" }).end(picture());

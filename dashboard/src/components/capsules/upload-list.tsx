@@ -63,6 +63,13 @@ export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
           </button>
         </div>
       )}
+      {all.some(mayBeConverted) && (
+        <small>
+          An iPhone or iPad may send converted copies of photos and videos, with less metadata.
+          Before you delete the originals, export them unmodified to the Files app, and add them
+          from there.
+        </small>
+      )}
       {leftOut.length > 0 && <LeftOutNote leftOut={leftOut} />}
       <ul>
         {shown.map((upload) => (
@@ -81,6 +88,12 @@ export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
       )}
     </section>
   );
+}
+
+/** The page cannot tell whether Apple's photo picker has converted a file. An iPad calls itself a Mac. */
+function mayBeConverted({ transfer }: Upload): boolean {
+  const isIos = navigator.userAgent.includes("Mac OS X") && navigator.maxTouchPoints > 0;
+  return isIos && /^(image|video)\//.test(transfer.file.type);
 }
 
 function LeftOutNote({ leftOut }: { leftOut: Upload[] }) {

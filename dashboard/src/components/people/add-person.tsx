@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { leaveSpare } from "../../codes.ts";
 import { freeName, type Holder, ISSUE } from "../../people.ts";
 import { useSender } from "../../send.ts";
 import { nameNew, useTitles } from "../../titles/store.ts";
@@ -38,7 +39,9 @@ export function AddPerson({ others, close }: { others: Holder[]; close: () => vo
     event.preventDefault();
     const name = freeName(title, others);
     const issued = await send(ISSUE, { name, role, ttl_seconds: seconds || null });
-    if (issued !== null && title !== name) await nameNew({ kind: "person", id: issued.key, title });
+    if (issued === null) return;
+    void leaveSpare(issued.token);
+    if (title !== name) await nameNew({ kind: "person", id: issued.key, title });
   };
   return (
     <form class="card" onSubmit={add}>

@@ -1,3 +1,4 @@
+import { useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
 import type { Automation } from "../../automations/types.ts";
 import { type Holder, rightsOf } from "../../people.ts";
@@ -6,6 +7,7 @@ import { plain } from "../../words.ts";
 import { Rename } from "../rename.tsx";
 import { Time } from "../time.tsx";
 import { Authored } from "./authored.tsx";
+import { SignInCode } from "./code.tsx";
 import { Revocable } from "./revocable.tsx";
 
 /** A token may end beyond the dates of JavaScript. */
@@ -19,7 +21,8 @@ interface Props {
 
 export function Holders({ holders, automations }: Props) {
   const titles = useTitles();
-  const mayRename = useAccess().may("role_add");
+  const access = useAccess();
+  const [codeFor, setCodeFor] = useState<string | null>(null);
   return (
     <ul class="list padded">
       {holders.map((holder) => (
@@ -29,7 +32,28 @@ export function Holders({ holders, automations }: Props) {
           warning={
             automations.length > 0 && <Authored author={holder.key} automations={automations} />
           }
-          buttons={mayRename && <Rename kind="person" id={holder.key} />}
+          buttons={
+            <>
+              {access.may("grant") && holder.is_everywhere && !holder.has_ended && (
+                <button
+                  type="button"
+                  aria-expanded={codeFor === holder.key}
+                  onClick={() => setCodeFor(holder.key)}
+                >
+                  Show a code
+                </button>
+              )}
+              {access.may("role_add") && <Rename kind="person" id={holder.key} />}
+            </>
+          }
+          below={
+            codeFor === holder.key && (
+              <SignInCode
+                person={{ key: holder.key, title: titles.person(holder.key, holder.name) }}
+                close={() => setCodeFor(null)}
+              />
+            )
+          }
         >
           <b>{titles.person(holder.key, holder.name)}</b>
           <small>

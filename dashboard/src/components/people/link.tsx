@@ -7,7 +7,7 @@ import { Command } from "../command.tsx";
 import { Failure } from "../failure.tsx";
 import { Qr } from "./qr.tsx";
 
-/** The link of a new token. No node keeps the token, so the page can show it only now. */
+/** The link of a new token. The page can show it only now. */
 export function NewLink(props: { title: string; token: string; close: () => void }) {
   const origin = usePhoneOrigin();
   const card = useRef<HTMLElement>(null);

@@ -15,11 +15,13 @@ interface Props {
   warning?: ComponentChildren;
   /** Further buttons. */
   buttons?: ComponentChildren;
+  /** Shown on a line of its own. */
+  below?: ComponentChildren;
   children: ComponentChildren;
 }
 
 /** A list item with a button that revokes it. That cannot be undone, so the button asks first. */
-export function Revocable({ revoke, isAllowed, warning, buttons, children }: Props) {
+export function Revocable({ revoke, isAllowed, warning, buttons, below, children }: Props) {
   const access = useAccess();
   const [isAsking, setAsking] = useState(false);
   const [error, setError] = useState<Error | null>(null);
@@ -59,6 +61,7 @@ export function Revocable({ revoke, isAllowed, warning, buttons, children }: Pro
           </button>
         )}
       </div>
+      {below}
     </li>
   );
 }

@@ -1,0 +1,113 @@
+// What phones do to the page: they forget its sign-in, close its tab, and keep old browsers.
+
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import type { Page } from "playwright-core";
+import { press } from "./support/capsules.ts";
+import { checkAccess, checkWidth } from "./support/checks.ts";
+import { Family } from "./support/family.ts";
+
+const family = new Family();
+
+before(() => family.begin());
+after(() => family.end());
+
+async function shownCode(page: Page): Promise<string> {
+  const code = await page.getByLabel("Sign-in code").locator("code").innerText();
+  await checkWidth(page, "a code");
+  await checkAccess(page, "a code");
+  return code;
+}
+
+async function forgetAndEnter(page: Page, code: string): Promise<void> {
+  await page.evaluate(() => localStorage.clear());
+  await page.reload();
+  await page.getByLabel("Your code").fill(code);
+  await press(page, "Sign in");
+}
+
+function upload(page: Page, ...names: string[]): Promise<void> {
+  const files = names.map((name) => ({ name, mimeType: "text/plain", buffer: Buffer.from(name) }));
+  return page.locator("input[type=file][multiple]").first().setInputFiles(files);
+}
+
+test("a person's own code signs them in once", async (t) => {
+  const page = await family.phoneOf("ben", t, "#/connect");
+  await press(page, "Show a code");
+  const code = await shownCode(page);
+  await forgetAndEnter(page, code);
+  await page.getByRole("heading", { name: "Phones and computers" }).waitFor();
+  await forgetAndEnter(page, code);
+  await page.getByText("That code did not work.").waitFor();
+  await checkWidth(page, "the sign-in");
+  await checkAccess(page, "the sign-in");
+});
+
+test("an owner's code brings a person back to their private folder", async (t) => {
+  await family.put("/home/ben/diary.txt", "dear diary");
+  await family.node.run("private", "add", "/home/ben", "ben");
+  const ben = await family.phoneOf("ben", t, "#/files/home/ben/");
+  await Promise.all([ben.waitForResponse("**/v1/sign-in/spare"), ben.reload()]);
+  const ann = await family.phoneOf("ann", t, "#/people");
+  const row = ann.getByRole("listitem").filter({ hasText: "ben" });
+  await row.getByRole("button", { name: "Show a code" }).click();
+  await forgetAndEnter(ben, await shownCode(ann));
+  await ben.getByText("diary.txt").waitFor();
+});
+
+test("an upload renews its wake lock, and the next visit says what was left", async (t) => {
+  const page = await family.phoneOf("ben", t, "#/files/left/");
+  await page.getByRole("heading", { name: "left" }).waitFor();
+  await page.route(/\/v1\/capsules\/.*b\.txt/, () => {});
+  const locks = await page.evaluateHandle(() => {
+    const locks = { requested: 0 };
+    navigator.wakeLock.request = () => {
+      locks.requested += 1;
+      return Promise.reject(new Error("the battery is low"));
+    };
+    return locks;
+  });
+  await upload(page, "a.txt", "b.txt", "c.txt");
+  await page.getByText("1 of 3 files added").waitFor();
+  await page.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
+  assert.deepEqual(await locks.jsonValue(), { requested: 2 });
+
+  const next = await page.context().newPage();
+  await next.goto(page.url());
+  await next.getByText("a.txt").waitFor();
+  const note = next.getByText("The page was closed with 2 files left to upload.");
+  assert.equal(await note.count(), 0, "the first tab is still at work");
+  await page.close();
+  await next.reload();
+  await note.waitFor();
+  await checkAccess(next, "unfinished uploads");
+  await next.getByLabel("Unfinished files").getByRole("button").click();
+  await upload(next, "a.txt", "b.txt", "c.txt");
+  await next.getByText("2 of 3 files added, 1 already there").waitFor();
+  assert.doesNotMatch(await next.evaluate(() => Object.keys(localStorage).join()), /unfinished/);
+});
+
+test("the oldest browsers upload, and older ones are told so", async (t) => {
+  const page = await family.phoneOf("ben", t, "#/files/old/");
+  await page.addInitScript(() => {
+    for (const name of ["any", "timeout"]) Reflect.deleteProperty(AbortSignal, name);
+    for (const name of ["toReversed", "toSorted", "toSpliced", "with"]) {
+      Reflect.deleteProperty(Array.prototype, name);
+    }
+    Reflect.deleteProperty(URL, "canParse");
+    Reflect.deleteProperty(Navigator.prototype, "wakeLock");
+  });
+  await page.reload();
+  await upload(page, "a.txt");
+  await page.getByText("1 of 1 file added").waitFor();
+  const copies = () => {
+    const list = [2, 3, 1];
+    return [list.toReversed(), list.toSorted(), list.toSpliced(1, 1), list.with(-1, 9), list];
+  };
+  assert.deepEqual(await page.evaluate(copies), copies());
+
+  await page.addInitScript(() => Reflect.deleteProperty(AbortSignal.prototype, "throwIfAborted"));
+  await page.reload();
+  await page.getByRole("heading", { name: "This browser is too old" }).waitFor();
+  assert.equal(await page.getByRole("navigation").count(), 0);
+});

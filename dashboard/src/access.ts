@@ -55,6 +55,11 @@ export class Access {
     return this.maySomewhere("app/visit");
   }
 
+  /** Guests, who neither write nor see the house, cannot have a device password. */
+  get mayConnect(): boolean {
+    return this.home !== null && (this.may("status") || this.maySomewhere("put"));
+  }
+
   /** Whether the token may make other tokens. */
   get mayAdmit(): boolean {
     return ["grants", "grant", "role_add"].every((method) => this.may(method));

@@ -8,20 +8,14 @@ import { useCell } from "./cell.ts";
 import { Unreported } from "./components/capsules/report.tsx";
 import { lazy } from "./components/lazy.tsx";
 import { Moved } from "./components/moved.tsx";
-import {
-  Navigation,
-  OF_APPS,
-  OF_FILES,
-  OF_JOBS,
-  OF_RECEIPTS,
-  partsFor,
-} from "./components/navigation.tsx";
+import { Navigation, TopBar } from "./components/navigation.tsx";
 import { Old } from "./components/old.tsx";
-import { SearchBox } from "./components/search-box.tsx";
 import { TabOnly } from "./components/tab-only.tsx";
+import { Tabs } from "./components/tabs.tsx";
 import { Warned } from "./components/warned.tsx";
 import { house, link } from "./live.ts";
 import { forgetLog } from "./log.ts";
+import { entriesFor, type Section, sectionOf } from "./menu.ts";
 import { forgetNames } from "./names.ts";
 import { AccountsPage } from "./pages/accounts.tsx";
 import { ActorPage } from "./pages/actor.tsx";
@@ -42,8 +36,10 @@ import { JobPage } from "./pages/job.tsx";
 import { JobGroupPage } from "./pages/job-group.tsx";
 import { JobsPage } from "./pages/jobs.tsx";
 import { LogPage } from "./pages/log.tsx";
+import { MachinesPage } from "./pages/machines.tsx";
 import { MissingPage } from "./pages/missing.tsx";
 import { OpenAppPage } from "./pages/open-app.tsx";
+import { PhotosPage } from "./pages/photos.tsx";
 import { PluginPage } from "./pages/plugin.tsx";
 import { PoliciesPage } from "./pages/policies.tsx";
 import { ProgramPage } from "./pages/program.tsx";
@@ -58,7 +54,6 @@ import { TrashPage } from "./pages/trash.tsx";
 import { forgetReceipts } from "./receipts/store.ts";
 import { parse, type Route, route } from "./route.ts";
 import { token } from "./session.ts";
-import { signOutWithApps } from "./sign-out.ts";
 import { forgetTitles, useFollowedTitles } from "./titles/store.ts";
 import { plain } from "./words.ts";
 
@@ -67,6 +62,9 @@ const Automations = lazy(() => import("./pages/automations.tsx").then((it) => it
 const SearchPage = lazy(() => import("./pages/search.tsx").then((it) => it.SearchPage));
 const ConnectPage = lazy(() => import("./pages/connect.tsx").then((it) => it.ConnectPage));
 const PeoplePage = lazy(() => import("./pages/people.tsx").then((it) => it.PeoplePage));
+
+/** These screens fill the width of the window. */
+const WIDE: Route["page"][] = ["photos", "folder", "timeline"];
 
 export function App() {
   const used = useCell(token);
@@ -98,8 +96,14 @@ function Session() {
 /** A token that may not see the house begins with the first part that it may see. */
 function useRoute(): Route {
   const requested = useCell(route);
-  const [first] = partsFor(useAccess());
+  const [first] = entriesFor(useAccess());
   return requested.page === "house" && first !== undefined ? parse(first.href) : requested;
+}
+
+/** A token for one folder, sensors, jobs or apps gets no live updates. Its answers are still fresh, because each reconnect polls them. */
+function worksWithoutStream(here: Route): boolean {
+  const polled: (Section | null)[] = ["Photos", "Files", "Apps", "Jobs", "Phones and computers"];
+  return polled.includes(sectionOf(here)) || here.page === "sensors" || here.page === "series";
 }
 
 function Signed() {
@@ -107,24 +111,19 @@ function Signed() {
   const here = useRoute();
   const content = useRef<HTMLElement>(null);
   const connection = useCell(link);
-  // A token for one folder, sensors, jobs or apps gets no live updates. Its answers are still fresh, because each reconnect polls them.
-  const worksWithoutStream = [
-    ...OF_APPS,
-    ...OF_JOBS,
-    ...OF_FILES,
-    ...OF_RECEIPTS,
-    "sensors",
-    "series",
-  ].includes(here.page);
-  const isOld = connection.state === "away" && !(isDenied(connection.error) && worksWithoutStream);
+  const entries = entriesFor(useAccess());
+  const hasMenu = entries.length > 1;
+  const isOld =
+    connection.state === "away" && !(isDenied(connection.error) && worksWithoutStream(here));
+  const classes = [isOld && "old", WIDE.includes(here.page) && "wide"].filter(Boolean);
   return (
-    <>
+    <div class={hasMenu ? "with-menu" : undefined}>
       <button type="button" class="skip" onClick={() => content.current?.focus()}>
         Skip to content
       </button>
-      <Navigation here={here} />
-      <main ref={content} tabIndex={-1} class={isOld ? "old" : ""}>
-        <SearchBox here={here} />
+      {hasMenu ? <Navigation here={here} entries={entries} /> : <TopBar here={here} />}
+      <main ref={content} tabIndex={-1} class={classes.join(" ")}>
+        <Tabs here={here} />
         {isOld && <Old />}
         <TabOnly />
         <Unreported />
@@ -132,13 +131,10 @@ function Signed() {
         <footer>
           <Moved />
           <Warned key={here.page} />
-          <button type="button" class="quiet" onClick={signOutWithApps}>
-            Sign out
-          </button>
         </footer>
       </main>
       <Spoken />
-    </>
+    </div>
   );
 }
 
@@ -158,6 +154,10 @@ function Page({ here }: { here: Route }) {
   switch (here.page) {
     case "house":
       return <HousePage />;
+    case "photos":
+      return <PhotosPage />;
+    case "machines":
+      return <MachinesPage />;
     case "sensors":
       return <SensorsPage />;
     case "series":

@@ -10,6 +10,7 @@ import type { Browser, Page } from "playwright-core";
 import { capital } from "../src/words.ts";
 import { complaints, launch, SIZES, type Size, visitor } from "./support/browser.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
+import { navigate } from "./support/navigation.ts";
 import { Machine } from "./support/node.ts";
 import { HOSTILE, openIn } from "./support/world.ts";
 
@@ -89,7 +90,7 @@ for (const size of Object.keys(SIZES) as Size[]) {
     await page.getByText("webhook:pager: sent").waitFor();
 
     await measure(series, -3);
-    await page.getByRole("link", { name: "House" }).click();
+    await navigate(page, "Home");
     const need = page.locator(".needs li", { hasText: `The alarm ${name} is on` });
     await need.getByText(`above -15.5 ${UNIT} since`).waitFor();
     await check(page);

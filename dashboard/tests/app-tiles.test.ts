@@ -5,6 +5,7 @@ import { after, before, type TestContext, test } from "node:test";
 import type { Page } from "playwright-core";
 import { MadeUpWorld } from "./made-up/world.ts";
 import { goTo, press } from "./support/capsules.ts";
+import { offered, signOut } from "./support/navigation.ts";
 import { checkPage } from "./support/office.ts";
 import { HARMLESS, HOSTILE } from "./support/world.ts";
 
@@ -55,7 +56,7 @@ test("the way to an app survives signing in, by the form or by a link", async (t
   };
   for (const signIn of [paste, (page: Page) => goTo(page, link)]) {
     const page = await open(t, { [OPEN]: OPENED });
-    await press(page, "Sign out");
+    await signOut(page);
     await goTo(page, FROM_APP);
     await page.getByText("The app opens as soon as").waitFor();
     const asked = page.waitForRequest((request) => request.postDataJSON()?.operation === OPEN);
@@ -86,7 +87,7 @@ test("a token for only an app starts at its tile", async (t) => {
   const grants = [{ program: "app", method: "visit", prefix: "shop/" }];
   const page = await open(t, { [LIST]: LISTED, "query:access.key.v1": { output: { grants } } });
   await page.getByRole("link", { name: HARMLESS }).waitFor();
-  assert.deepEqual(await page.locator("#page > nav a").allInnerTexts(), ["Apps"]);
+  assert.deepEqual(await offered(page), []);
 });
 
 test("with an older node, the home page works and Apps says why it is empty", async (t) => {
@@ -100,6 +101,6 @@ test("with an older node, the home page works and Apps says why it is empty", as
 test("a sign-out that did not reach the apps says so", async (t) => {
   const error = { kind: "unavailable", message: "no leader" };
   const page = await open(t, { [SIGN_OUT]: { error } });
-  await press(page, "Sign out");
+  await signOut(page);
   await page.getByText("You may still be signed in to apps.").waitFor();
 });

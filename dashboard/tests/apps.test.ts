@@ -8,6 +8,7 @@ import { House, PAGE } from "./home-network/house.ts";
 import { freshProfile } from "./home-network/phone.ts";
 import { addItem, NEIGHBOUR, SHOPPING, Shop, SPARE } from "./home-network/shop.ts";
 import { goTo, press } from "./support/capsules.ts";
+import { signOut } from "./support/navigation.ts";
 import { checkPage, shows } from "./support/office.ts";
 
 const RELOAD_PROMISED_MS = 15_000;
@@ -42,7 +43,7 @@ describe("apps on three machines", { skip }, () => {
     const answered = page.waitForResponse(
       (response) => response.request().postDataJSON()?.operation === "action:app.sign_out.v1",
     );
-    await press(page, "Sign out");
+    await signOut(page);
     await answered;
     await page.goto(SHOPPING);
     await page.getByRole("heading", { name: "Sign in" }).waitFor();

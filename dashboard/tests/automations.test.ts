@@ -87,7 +87,7 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await page.goto(`${node.address}/#/automations/frost-guard`);
   await press(page, "Remove…");
   await press(page, "Remove it");
-  await page.getByText("There are none yet.").waitFor();
+  await page.getByText("No automations yet").waitFor();
   await context.close();
 });
 

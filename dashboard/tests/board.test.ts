@@ -6,6 +6,7 @@ import type { Browser, Locator, Page } from "playwright-core";
 import { FIRST_READING, givePlugins } from "./support/board.ts";
 import { complaints, launch, SIZES, type Size, visitor } from "./support/browser.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
+import { navigate } from "./support/navigation.ts";
 import { Machine } from "./support/node.ts";
 import { HARMLESS, HOSTILE, openIn } from "./support/world.ts";
 
@@ -84,21 +85,18 @@ test("each page is whole, fits, and can be read out", () =>
     }
   }));
 
-test("the whole house fits the screen of a laptop", async () => {
+test("a new house says what to do first, and its machine fits the screen of a laptop", async () => {
   const page = await open("#/", "desktop");
   await page.setViewportSize(LAPTOP);
-  const parts = [
-    "All sensors",
-    "Jobs waiting",
-    "Entries in the log",
-    "No backup has been made yet",
-  ];
-  await Promise.all(
-    parts.map((words) => page.locator(".everyday, .house").getByText(words).waitFor()),
-  );
-  const bottom = await page.locator(".house").evaluate((all) => all.getBoundingClientRect().bottom);
-  assert.ok(bottom <= LAPTOP.height, `the house ends at ${bottom} px`);
+  await page.getByText("All sensors").waitFor();
+  await page.getByRole("region", { name: "First steps" }).getByText("Set up a backup").waitFor();
+  await page.getByRole("link", { name: /leads/ }).click();
+  await page.getByText("No backup has been made yet").waitFor();
   await page.getByText(/^There is room for .* of further files/).waitFor();
+  const bottom = await page
+    .locator(".keeping")
+    .evaluate((all) => all.getBoundingClientRect().bottom);
+  assert.ok(bottom <= LAPTOP.height, `it ends at ${bottom} px`);
   await page.context().close();
 });
 
@@ -164,10 +162,10 @@ test("a sensor that warms up has no value yet, and a star moves a sensor", async
   const page = await open("#/", "desktop");
   const air = cardOf(page, "kitchen/bme680/iaq");
   await air.getByText("No value yet: the sensor warms up").waitFor();
-  await page.locator("nav a", { hasText: "Sensors" }).click();
+  await navigate(page, "Devices", "Sensors");
   await air.getByRole("button", { name: "on the home page", pressed: true }).click();
   await air.getByRole("button", { name: "on the home page", pressed: false }).waitFor();
-  await page.locator("nav a", { hasText: "House" }).click();
+  await navigate(page, "Home");
   await cardOf(page, "kitchen/pi-monitor/cpu-temperature").waitFor();
   assert.equal(await air.count(), 0);
   await page.context().close();

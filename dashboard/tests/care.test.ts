@@ -99,6 +99,6 @@ test("a deleted file comes back from Care", async () => {
   const page = await open();
   await page.getByRole("link", { name: "Restore a file" }).click();
   await page.getByRole("button", { name: "Restore", exact: true }).click();
-  await page.getByText("The trash is empty.").waitFor();
+  await page.getByText("The trash is empty").waitFor();
   assert.equal(await (await node.fetch("/v1/capsules/notes/list.txt")).text(), "milk");
 });

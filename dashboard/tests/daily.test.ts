@@ -10,6 +10,7 @@ import { complaints, launch, textOf, visitor } from "./support/browser.ts";
 import { choose, goTo, press } from "./support/capsules.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { LOGIN, Mosquitto } from "./support/mosquitto.ts";
+import { navigate, offered } from "./support/navigation.ts";
 import { Machine, REPOSITORY } from "./support/node.ts";
 import { openIn } from "./support/world.ts";
 
@@ -73,8 +74,7 @@ async function check(shown = page): Promise<void> {
 
 test("a person connects the broker, and records the cellar's sensor", STEP, async () => {
   await announce();
-  await press(page, "More");
-  await follow("Automations");
+  await navigate(page, "Devices", "Automations");
   await follow("Create an automation");
   await page.getByText("Is a plug or a sensor missing?").click();
   await field("Broker address").fill(`127.0.0.1:${broker.port}`);
@@ -139,7 +139,7 @@ async function find(shown: Page, text: string): Promise<void> {
 }
 
 test("the person uploads photos, finds one, deletes it, and brings it back", STEP, async () => {
-  await follow("Files");
+  await navigate(page, "Files");
   await choose(page, [photo("beach-private.jpg", 1)], "Add photos");
   await tile(page, "beach-private.jpg").waitFor();
   await press(page, "Options");
@@ -176,7 +176,7 @@ test("a guest sees the shared folder, and nothing else", STEP, async () => {
   await guest.goto(link);
   await tile(guest, "harbour.jpg").locator("img").waitFor();
   assert.equal(await guest.locator(".grid button").count(), 3);
-  assert.deepEqual(await guest.locator("#page > nav a").allInnerTexts(), ["Files"]);
+  assert.deepEqual(await offered(guest), []);
   await check(guest);
   await find(guest, "beach");
   await guest.locator(".results").getByText("beach.jpg").waitFor();

@@ -3,7 +3,8 @@ import { after, before, test } from "node:test";
 import { manage } from "./browser/extensions/manage.ts";
 import { receipts } from "./browser/extensions/receipts.ts";
 import { complaints } from "./support/browser.ts";
-import { goTo, press } from "./support/capsules.ts";
+import { goTo } from "./support/capsules.ts";
+import { navigate } from "./support/navigation.ts";
 import { Office, shows } from "./support/office.ts";
 
 const office = new Office();
@@ -14,9 +15,8 @@ after(() => office.end());
 // The other tests need the extension that this test installs.
 test("without the extension, files wait and the pages offer it", async (t) => {
   const page = await office.open(t, "#/", "phone");
-  await press(page, "More");
-  await page.getByRole("link", { name: "Extensions" }).press("Enter");
-  await page.getByText("There are no extensions yet.").waitFor();
+  await navigate(page, "Extensions");
+  await page.getByText("No extensions yet").waitFor();
   await goTo(page, "#/receipts");
   await page.getByText("1 file has not been read yet.").waitFor();
   await page.getByRole("button", { name: "Install receipts" }).waitFor();

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { complaints } from "./support/browser.ts";
 import { goTo, ODD, ODD_SHOWN, press } from "./support/capsules.ts";
+import { navigate } from "./support/navigation.ts";
 import { checkPage, shows } from "./support/office.ts";
 import { Workshop } from "./support/workshop.ts";
 
@@ -15,11 +16,10 @@ after(() => shop.end());
 
 test("a phone is led from semantics 1 to the result of a job", async (t) => {
   const page = await shop.open(t, "#/", "phone");
-  await press(page, "More");
-  await page.getByRole("link", { name: "Jobs", exact: true }).press("Enter");
+  await navigate(page, "Jobs");
   await page.getByText("althing semantics 2", { exact: true }).waitFor();
   await shop.node.run("semantics", "2");
-  await page.getByText("There are no jobs.").waitFor();
+  await page.getByText("No jobs", { exact: true }).waitFor();
   await shows(page, "Workers", "There is no worker yet.");
   await shop.startWorker();
   await shows(page, "Workers", "desktop is idle");
@@ -49,16 +49,6 @@ test("the keyboard cancels and retries a job that runs", async (t) => {
   const id = await shop.submit({ arguments: { steps: 900, sleep_ms: 500 } });
   const page = await shop.open(t, "#/jobs");
   await shows(page, "Workers", /is busy: 1 of 2 slots.* of 900/);
-  await goTo(page, "#/");
-  for (const card of [
-    /^Jobs running1\b/,
-    /^Jobs waiting1\b/,
-    /^Files[1-9]/,
-    /^Extensions0 running$/,
-  ]) {
-    await page.locator(".cards > div").filter({ hasText: card }).waitFor();
-  }
-  await goTo(page, "#/jobs");
   await page.getByRole("link", { name: `probe, job ${id}` }).press("Enter");
   await page.getByRole("button", { name: "Cancel", exact: true }).press("Enter");
   await shows(page, "State", "Cancelled.");

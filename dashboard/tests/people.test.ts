@@ -34,7 +34,7 @@ async function check(page: Page): Promise<void> {
 }
 
 async function takeBack(page: Page, words: string): Promise<void> {
-  const item = page.getByRole("listitem").filter({ hasText: words });
+  const item = page.getByRole("main").getByRole("listitem").filter({ hasText: words });
   await item.getByRole("button", { name: "Revoke…" }).click();
   await press(page, "Revoke it");
   await item.waitFor({ state: "detached" });
@@ -47,7 +47,7 @@ function put(path: string): Promise<Response> {
 
 test("a person gets a code for the address that a phone reaches", async () => {
   const page = await open(named, "#/");
-  await page.getByRole("link", { name: "Add a person or a machine" }).click();
+  await page.getByRole("link", { name: "Invite your family" }).click();
   await press(page, "Add a person");
   await page.getByLabel("Name").fill("Tante Jürgen");
   await page.getByLabel("Expires").selectOption("After a week");
@@ -172,7 +172,7 @@ test("a guest sees one folder, beside the owner's tab, until the link is taken b
 });
 
 test("a laptop is invited without a vote, and may sleep", async () => {
-  const page = await open(home, "#/people");
+  const page = await open(home, "#/machines");
   await press(page, "Add a laptop");
   await page.getByText(/althing join \S+ --set node\.often_off=true/).waitFor();
   const { invites } = await home.run<{ invites: { role: string }[] }>("members");
@@ -186,7 +186,7 @@ test("a laptop is invited without a vote, and may sleep", async () => {
 });
 
 test("a machine joins with the command, and an invitation can be taken back", async () => {
-  const page = await open(home, "#/people");
+  const page = await open(home, "#/machines");
   await press(page, "Add a machine");
   await page.getByText("althing join ").waitFor();
   await check(page);

@@ -7,7 +7,7 @@ import { buildPage } from "./support/build.ts";
 
 const FIRST_SCREEN_BYTES_MAX = 150 * 1024;
 /** The service worker fetches all parts in the background. */
-const ALL_BYTES_MAX = 180 * 1024;
+const ALL_BYTES_MAX = 200 * 1024;
 
 const { dir, remove } = buildPage();
 after(remove);

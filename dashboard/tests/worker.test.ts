@@ -9,6 +9,7 @@ import { eventually } from "./home-network/program.ts";
 import { MadeUpNode } from "./made-up/node.ts";
 import { launch } from "./support/browser.ts";
 import { buildPage } from "./support/build.ts";
+import { masthead } from "./support/navigation.ts";
 import { openIn } from "./support/world.ts";
 
 test("the browser keeps the page's files and nothing else, and follows an upgrade", async (t) => {
@@ -22,7 +23,7 @@ test("the browser keeps the page's files and nothing else, and follows an upgrad
   await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
   await page.goto("about:blank");
   await page.goto(await node.page());
-  await page.locator("nav a").first().waitFor();
+  await masthead(page).waitFor();
   assert.deepEqual(await kept(page), filesIn(dir));
 
   upgrade(dir);
@@ -34,7 +35,7 @@ test("the browser keeps the page's files and nothing else, and follows an upgrad
   await page.reload();
   assert.match(await scriptOf(page), /upgraded/);
   await page.evaluate(() => location.assign("#/people"));
-  await page.getByRole("heading", { name: "People and machines" }).waitFor();
+  await page.getByRole("heading", { name: "People", level: 1 }).waitFor();
 });
 
 function filesIn(site: string): string[] {

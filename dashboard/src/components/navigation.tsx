@@ -1,103 +1,122 @@
-import { useEffect, useRef, useState } from "preact/hooks";
-import { type Access, useAccess } from "../access.ts";
+import { LogOut, Menu, X } from "lucide-preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useCell } from "../cell.ts";
 import { house } from "../live.ts";
-import { type Route, to } from "../route.ts";
+import { type Entry, type Group, sectionOf } from "../menu.ts";
+import { type Route, route, to } from "../route.ts";
+import { signOutWithApps } from "../sign-out.ts";
 import { plain } from "../words.ts";
+import { SearchBox } from "./search-box.tsx";
 
-export const OF_FILES: Route["page"][] = [
-  "folder",
-  "timeline",
-  "capsule",
-  "policies",
-  "store",
-  "trash",
-  "search",
-  "datasets",
-  "dataset",
-  "connect",
-];
-export const OF_APPS: Route["page"][] = ["apps", "open-app"];
-export const OF_JOBS: Route["page"][] = ["jobs", "job", "job-group"];
-export const OF_RECEIPTS: Route["page"][] = ["receipts", "receipt"];
-
-/** A phone has room for so many names. If there are more, it shows the rare parts behind "More". */
-const NAMES_MAX = 5;
-
-interface Part {
-  name: string;
-  href: string;
-  pages: Route["page"][];
-  isOffered: boolean;
-  isRare?: true;
+interface Props {
+  here: Route;
+  entries: Entry[];
 }
 
-/** The parts that show something to a token. */
-export function partsFor(access: Access): Part[] {
-  const status = access.may("status");
-  const programs = access.may("programs");
-  const readings = access.may("list", "/readings");
-  const part = (name: string, href: string, pages: Route["page"][], isOffered: boolean): Part => ({
-    name,
-    href,
-    pages,
-    isOffered,
-  });
-  const rare = (...all: Parameters<typeof part>): Part => ({ ...part(...all), isRare: true });
-  return [
-    part("House", to.house, ["house", "people"], status),
-    part("Sensors", to.sensors, ["sensors", "series"], readings),
-    rare("Automations", to.automations, ["automations", "automation", "new-automation"], status),
-    rare("Devices", to.devices, ["devices", "device", "plugin"], status),
-    rare("Alarms", to.alarms, ["alarms", "alarm", "new-alarm"], status),
-    part("Files", to.capsule(access.home ?? "/"), OF_FILES, access.home !== null),
-    part("Receipts", to.receipts, OF_RECEIPTS, access.may("list", "/receipts/")),
-    rare("Apps", to.apps, OF_APPS, access.mayVisitApps),
-    rare("Jobs", to.jobs, OF_JOBS, access.may("jobs.read")),
-    rare("Programs", to.programs, ["programs", "program", "actor"], programs),
-    rare("Extensions", to.extensions, ["extensions", "extension"], programs),
-    rare("Accounts", to.accounts, ["accounts"], access.may("list", "/.althing/credentials")),
-    rare("Care", to.care, ["care"], status),
-    rare("Log", to.log, ["log", "entry"], access.may("log_read")),
-  ].filter(({ isOffered }) => isOffered);
-}
-
-export function Navigation({ here }: { here: Route }) {
-  const now = useCell(house);
-  const parts = partsFor(useAccess());
-  const hasMore = parts.length > NAMES_MAX;
-  const problems = now?.needs.length ?? 0;
+/** A sidebar. On a phone, the same elements form a top bar, a tab bar, and the list behind "More". */
+export function Navigation({ here, entries }: Props) {
   const [isOpen, setOpen] = useState(false);
-  const bar = useRef<HTMLElement>(null);
-  useEffect(() => {
-    // The new links come before the button, so the next Tab would pass them by.
-    if (isOpen) bar.current?.querySelector<HTMLElement>(".rare")?.focus();
-  }, [isOpen]);
+  const more = useRef<HTMLButtonElement>(null);
+  const close = () => setOpen(false);
+  useLayoutEffect(() => route.watch(close), []);
+  const closeOnEscape = (event: KeyboardEvent) => {
+    if (event.key !== "Escape" || !isOpen) return;
+    close();
+    more.current?.focus();
+  };
+  const links = (group: Group) =>
+    entries
+      .filter((entry) => entry.group === group)
+      .map((entry) => <Link key={entry.name} entry={entry} here={here} onClick={close} />);
+  const titled = (group: Group, title: string) =>
+    entries.some((entry) => entry.group === group) && (
+      <div>
+        <p>{title}</p>
+        <ul>{links(group)}</ul>
+      </div>
+    );
+  const Toggle = isOpen ? X : Menu;
   return (
-    <nav ref={bar} aria-label="Pages" class={isOpen ? "open" : ""}>
-      <strong>{plain(now?.name ?? "Althing")}</strong>
-      {parts.map(({ name, href, pages, isRare }) => (
-        <a
-          key={name}
-          href={href}
-          class={isRare && hasMore ? "rare" : ""}
-          aria-current={pages.includes(here.page) ? "page" : undefined}
-          onClick={() => setOpen(false)}
-        >
-          {name}
-          {href === to.house && problems > 0 && (
-            <b>
-              {problems}
-              <span class="unseen">{problems === 1 ? " problem" : " problems"}</span>
-            </b>
-          )}
-        </a>
-      ))}
-      {hasMore && (
-        <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          {isOpen ? "Less" : "More"}
-        </button>
-      )}
-    </nav>
+    <header class="masthead">
+      <strong class="realm-name">
+        <RealmName />
+      </strong>
+      <SearchBox here={here} />
+      <nav aria-label="Pages" class="menu-daily">
+        <ul>{links("daily")}</ul>
+      </nav>
+      <button
+        ref={more}
+        type="button"
+        class="menu-toggle"
+        aria-label="More"
+        aria-expanded={isOpen}
+        onClick={() => setOpen(!isOpen)}
+        onKeyDown={closeOnEscape}
+      >
+        <Toggle aria-hidden="true" size={20} />
+      </button>
+      <nav aria-label="Other pages" class="menu-rest" onKeyDown={closeOnEscape}>
+        {titled("programs", "Programs")}
+        {titled("upkeep", "Upkeep")}
+        <ul class="menu-foot">
+          {links("personal")}
+          <li>
+            <SignOut />
+          </li>
+        </ul>
+      </nav>
+    </header>
+  );
+}
+
+/** Replaces the navigation for a token with only one place to go, such as a guest's link. */
+export function TopBar({ here }: { here: Route }) {
+  return (
+    <header class="masthead">
+      <a class="realm-name" href={to.house}>
+        <RealmName />
+      </a>
+      <SearchBox here={here} />
+      <SignOut />
+    </header>
+  );
+}
+
+function RealmName() {
+  return <>{plain(useCell(house)?.name ?? "Althing")}</>;
+}
+
+function Link({ entry, here, onClick }: { entry: Entry; here: Route; onClick: () => void }) {
+  const { name, href, icon: Icon } = entry;
+  const current = sectionOf(here) === name ? "page" : undefined;
+  return (
+    <li>
+      <a class="menu-item" href={href} aria-current={current} onClick={onClick}>
+        <Icon aria-hidden="true" size={20} />
+        <span>{name}</span>
+        {href === to.house && <ProblemCount />}
+      </a>
+    </li>
+  );
+}
+
+function ProblemCount() {
+  const problems = useCell(house)?.needs.length ?? 0;
+  if (problems === 0) return null;
+  return (
+    <b>
+      {problems}
+      <span class="unseen">{problems === 1 ? " problem" : " problems"}</span>
+    </b>
+  );
+}
+
+function SignOut() {
+  return (
+    <button type="button" class="menu-item" onClick={signOutWithApps}>
+      <LogOut aria-hidden="true" size={20} />
+      <span>Sign out</span>
+    </button>
   );
 }

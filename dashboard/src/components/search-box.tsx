@@ -1,3 +1,4 @@
+import { Search } from "lucide-preact";
 import { useAccess } from "../access.ts";
 import { go, type Route, to } from "../route.ts";
 
@@ -19,6 +20,7 @@ export function SearchBox({ here }: { here: Route }) {
           search(event.currentTarget);
         }}
       >
+        <Search aria-hidden="true" size={20} strokeWidth={1.75} />
         <input
           type="search"
           name="text"

@@ -1,7 +1,10 @@
+import { Bell } from "lucide-preact";
+import { useAccess } from "../access.ts";
 import { type Alarm, lacksProgram, newDraft, useAlarms } from "../alarms.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
 import { AlarmRule, AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
 import { Allowed } from "../components/allowed.tsx";
+import { Empty } from "../components/empty.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { go, to } from "../route.ts";
@@ -11,6 +14,8 @@ const ORDER: Alarm["state"][] = ["on", "waiting", "quiet", "removed"];
 
 export function AlarmsPage() {
   const { value, error } = useAlarms();
+  const maySet = useAccess().maySomewhere("alarm");
+  const isEmpty = value?.alarms.length === 0;
   const alarms = ORDER.flatMap((state) => value?.alarms.filter((it) => it.state === state) ?? []);
   return (
     <div class="alarms">
@@ -20,14 +25,17 @@ export function AlarmsPage() {
         has a problem. It notifies you again when things are back to normal.
       </p>
       <Problem error={error} />
-      <Blocker list={value} />
-      <Allowed to="alarm">
-        <p class="more">
-          <a class="button" href={to.newAlarm()}>
-            Set an alarm
-          </a>
-        </p>
-      </Allowed>
+      {isEmpty && <NoAlarms />}
+      {(!isEmpty || maySet) && <Blocker list={value} />}
+      {!isEmpty && (value ?? error) && (
+        <Allowed to="alarm">
+          <p class="more">
+            <a class="button" href={to.newAlarm()}>
+              Set an alarm
+            </a>
+          </p>
+        </Allowed>
+      )}
       <ul class="list padded">
         {alarms.map((alarm) => (
           <li key={alarm.name}>
@@ -43,6 +51,19 @@ export function AlarmsPage() {
         ))}
       </ul>
     </div>
+  );
+}
+
+function NoAlarms() {
+  return (
+    <Empty icon={Bell} title="No alarms yet">
+      <p>For example: when the freezer is warmer than −12 °C for 10 minutes.</p>
+      <Allowed to="alarm" otherwise="An owner can set one.">
+        <a class="button first" href={to.newAlarm()}>
+          Set an alarm
+        </a>
+      </Allowed>
+    </Empty>
   );
 }
 

@@ -1,9 +1,11 @@
+import { LayoutGrid } from "lucide-preact";
 import { SETTINGS } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isKind } from "../api.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { Tiles } from "../components/apps/tiles.tsx";
 import { Command } from "../components/command.tsx";
+import { Empty } from "../components/empty.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 
@@ -18,23 +20,25 @@ export function AppsPage() {
       ) : (
         <>
           <Problem error={error} />
-          {value && (value.apps.length > 0 ? <Tiles apps={value.apps} /> : <Empty />)}
+          {value && (value.apps.length > 0 ? <Tiles apps={value.apps} /> : <NoApps />)}
         </>
       )}
     </>
   );
 }
 
-function Empty() {
+function NoApps() {
   return (
-    <div class="empty">
-      <Allowed to="put" at={SETTINGS} otherwise="No app has been shared with you.">
-        <p>
-          <b>There are no apps yet.</b> These commands create a small one and install it:
-        </p>
+    <Empty icon={LayoutGrid} title="No apps yet">
+      <Allowed
+        to="put"
+        at={SETTINGS}
+        otherwise="An app appears here when an owner shares it with you."
+      >
+        <p>These commands create a small one and install it:</p>
         <Command>althing extension new hello --web --lang js</Command>
         <Command>althing extension install ./hello</Command>
       </Allowed>
-    </div>
+    </Empty>
   );
 }

@@ -1,3 +1,4 @@
+import { Workflow } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { newDraft } from "../automations/draft.ts";
@@ -7,6 +8,7 @@ import { AutomationForm } from "../components/automations/form.tsx";
 import { AutomationState } from "../components/automations/parts.tsx";
 import { TakeOver } from "../components/automations/take-over.tsx";
 import { Broker } from "../components/broker.tsx";
+import { Empty } from "../components/empty.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { go, type Route, to } from "../route.ts";
@@ -27,25 +29,23 @@ function useAutomations() {
 
 function AutomationsPage() {
   const { value, error } = useAutomations();
+  const isEmpty = value?.automations.length === 0;
   const devices = useDevices();
   return (
     <div class="automations">
       <Title tab="Automations">Automations</Title>
       <p class="lead">An automation reacts to a sensor, a time of day or a problem in the house.</p>
       <Problem error={error} />
-      {value?.automations.length === 0 && (
-        <p class="lead">
-          <b>There are none yet.</b> For example: when the cellar's humidity is above 65 % for 5
-          minutes, switch the plug on; below 55 %, switch it off.
-        </p>
+      {isEmpty && <NoAutomations />}
+      {!isEmpty && (value ?? error) && (
+        <Allowed to="automation">
+          <p class="more">
+            <a class="button" href={to.newAutomation()}>
+              Create an automation
+            </a>
+          </p>
+        </Allowed>
       )}
-      <Allowed to="automation">
-        <p class="more">
-          <a class="button" href={to.newAutomation()}>
-            Create an automation
-          </a>
-        </p>
-      </Allowed>
       <ul class="list padded">
         {value?.automations.map(({ rule, state, sentence, failure, denied, deaf }) => (
           <li key={rule.name}>
@@ -68,6 +68,22 @@ function AutomationsPage() {
         ))}
       </ul>
     </div>
+  );
+}
+
+function NoAutomations() {
+  return (
+    <Empty icon={Workflow} title="No automations yet">
+      <p>
+        For example: when the cellar's humidity is above 65 % for 5 minutes, switch the plug on;
+        below 55 %, switch it off.
+      </p>
+      <Allowed to="automation" otherwise="An owner can create one.">
+        <a class="button first" href={to.newAutomation()}>
+          Create an automation
+        </a>
+      </Allowed>
+    </Empty>
   );
 }
 

@@ -1,9 +1,13 @@
+import { Layers } from "lucide-preact";
+import { SETTINGS } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isKind } from "../api.ts";
 import { contentsOf, type Volume, ZFS } from "../capsules/zfs.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Pages } from "../components/capsules/pages.tsx";
 import { Command } from "../components/command.tsx";
+import { Empty } from "../components/empty.tsx";
 import { to } from "../route.ts";
 import { plain } from "../words.ts";
 
@@ -39,11 +43,11 @@ export function DatasetsPage() {
 
 function None() {
   return (
-    <div class="empty">
-      <p>
-        <b>There are no datasets yet.</b> This command turns a folder into one:
-      </p>
-      <Command>althing zfs adopt /photos</Command>
-    </div>
+    <Empty icon={Layers} title="No datasets yet">
+      <Allowed to="put" at={SETTINGS} otherwise="An owner can turn a folder into one.">
+        <p>This command turns a folder into one:</p>
+        <Command>althing zfs adopt /photos</Command>
+      </Allowed>
+    </Empty>
   );
 }

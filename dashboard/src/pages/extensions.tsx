@@ -1,5 +1,9 @@
+import { Puzzle } from "lucide-preact";
+import { SETTINGS } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
+import { Allowed } from "../components/allowed.tsx";
+import { Empty } from "../components/empty.tsx";
 import { Offers } from "../components/extensions/offers.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
@@ -15,7 +19,7 @@ export function ExtensionsPage() {
       <Title tab="Extensions">Extensions</Title>
       <p class="lead">Extensions work on your files, with only the access that you grant them.</p>
       <Problem error={error} />
-      {extensions?.length === 0 && <Empty />}
+      {extensions?.length === 0 && <NoExtensions />}
       <ul class="list">
         {extensions?.map((extension) => (
           <Item key={extension.name} extension={extension} />
@@ -26,13 +30,13 @@ export function ExtensionsPage() {
   );
 }
 
-function Empty() {
+function NoExtensions() {
   return (
-    <div class="empty">
-      <p>
-        <b>There are no extensions yet.</b> Each one asks you before it gets a grant.
-      </p>
-    </div>
+    <Empty icon={Puzzle} title="No extensions yet">
+      <Allowed to="put" at={SETTINGS} otherwise="An owner can install one.">
+        <p>Choose one below. Each asks you before it gets a grant.</p>
+      </Allowed>
+    </Empty>
   );
 }
 

@@ -1,4 +1,7 @@
+import { ListChecks } from "lucide-preact";
+import { Allowed } from "../components/allowed.tsx";
 import { Command } from "../components/command.tsx";
+import { Empty } from "../components/empty.tsx";
 import { Frame } from "../components/jobs/frame.tsx";
 import { GroupProgress } from "../components/jobs/progress.tsx";
 import { Queue } from "../components/jobs/queue.tsx";
@@ -28,7 +31,7 @@ function Parts({ overview }: Props) {
   );
   return (
     <>
-      {hasJobs ? <Summary overview={overview} /> : <Empty />}
+      {hasJobs ? <Summary overview={overview} /> : <NoJobs />}
       {rules.paused.length > 0 && (
         <p class="attention">Paused: {rules.paused.map(selected).join(", ")}.</p>
       )}
@@ -48,13 +51,15 @@ function selected(selector: string): string {
   return selector === "*" ? "all jobs" : `the jobs with ${plain(selector)}`;
 }
 
-function Empty() {
+function NoJobs() {
   return (
-    <div class="empty">
-      <p>
-        <b>There are no jobs.</b> A job is work that one machine asks for and a worker does.
-      </p>
-    </div>
+    <Empty icon={ListChecks} title="No jobs">
+      <p>A job is work that one machine asks for and a worker does.</p>
+      <Allowed to="jobs.request">
+        <p>This command shows how to submit one:</p>
+        <Command>althing job submit --help</Command>
+      </Allowed>
+    </Empty>
   );
 }
 

@@ -1,8 +1,12 @@
+import { FolderCog } from "lucide-preact";
+import { SETTINGS } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import type { Publisher } from "../capsules/types.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { PolicyWords } from "../components/capsules/policy.tsx";
 import { Command } from "../components/command.tsx";
+import { Empty } from "../components/empty.tsx";
 import { Problem } from "../components/problem.tsx";
 import { to } from "../route.ts";
 import { plain } from "../words.ts";
@@ -36,13 +40,13 @@ export function PoliciesPage() {
 
 function NoPolicies() {
   return (
-    <div class="empty">
-      <p>
-        <b>There are no policies yet.</b> Files are stored compressed and encrypted, and come back
-        unchanged when you read them. This command sets a policy:
-      </p>
-      <Command>althing policy set /photos policy.yaml</Command>
-    </div>
+    <Empty icon={FolderCog} title="No policies yet">
+      <p>Files are stored compressed and encrypted, and come back unchanged when you read them.</p>
+      <Allowed to="put" at={SETTINGS} otherwise="An owner can change that for a folder.">
+        <p>This command sets a policy:</p>
+        <Command>althing policy set /photos policy.yaml</Command>
+      </Allowed>
+    </Empty>
   );
 }
 
@@ -50,8 +54,8 @@ function Publishers({ trusted }: { trusted: Publisher[] }) {
   if (trusted.length === 0) {
     return (
       <p class="soft">
-        None yet. A signed transform runs only if the realm trusts its publisher.{" "}
-        <code>althing trust add</code> adds one.
+        None yet. A signed transform runs only if the realm trusts its publisher. An owner adds one
+        with <code>althing trust add</code>.
       </p>
     );
   }

@@ -1,5 +1,7 @@
+import { Braces } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
+import { Empty } from "../components/empty.tsx";
 import { Install } from "../components/install.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
@@ -37,13 +39,10 @@ export function ProgramsPage() {
 
 function NoPrograms() {
   return (
-    <div class="empty">
-      <p>
-        <b>There are no programs yet.</b> They will be listed here, each with its methods and its
-        actors. To try that, install three samples: a counter, a ledger and a thermostat.
-      </p>
+    <Empty icon={Braces} title="No programs yet">
+      <p>Three samples show how they work: a counter, a ledger and a thermostat.</p>
       <Install names={["counter", "ledger", "thermostat"]} label="Install the samples" />
-    </div>
+    </Empty>
   );
 }
 

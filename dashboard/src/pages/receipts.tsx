@@ -1,3 +1,4 @@
+import { ReceiptText } from "lucide-preact";
 import { useMemo } from "preact/hooks";
 import { isDenied } from "../api.ts";
 import { save } from "../capsules/content.ts";
@@ -5,6 +6,7 @@ import { useCell } from "../cell.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { AddFiles } from "../components/capsules/add-files.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
+import { Empty } from "../components/empty.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Files, Review } from "../components/receipts/lists.tsx";
 import { ExtensionNotice, ModelNotice } from "../components/receipts/setup.tsx";
@@ -67,19 +69,23 @@ function Contents() {
           {count(unread, "file has", "files have")} not been read yet.
         </p>
       )}
-      {receipts.length === 0 ? <Empty /> : <Found receipts={receipts} />}
+      {receipts.length === 0 ? <NoReceipts /> : <Found receipts={receipts} />}
     </>
   );
 }
 
-function Empty() {
+function NoReceipts() {
   return (
-    <div class="empty">
-      <p>
-        <b>There are no receipts yet.</b> Add one above, or{" "}
-        <a href={to.accounts}>connect a mailbox</a>.
-      </p>
-    </div>
+    <Empty icon={ReceiptText} title="No receipts yet">
+      <Allowed to="put" at={FOLDER} otherwise="Receipts that others add appear here.">
+        <p>Add a photo or a PDF of one above.</p>
+      </Allowed>
+      <Allowed to="put" at="/.althing/credentials">
+        <a class="button" href={to.accounts}>
+          Connect a mailbox
+        </a>
+      </Allowed>
+    </Empty>
   );
 }
 

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { SIZES, type Size } from "../support/browser.ts";
+import { goTo } from "../support/capsules.ts";
+import { navigate } from "../support/navigation.ts";
 import type { World } from "../support/world.ts";
 
 export function connection(world: World): void {
@@ -11,10 +13,10 @@ export function connection(world: World): void {
       const pages = await Promise.all(sizes.map((size) => world.open(home, "#/", size)));
       const each = (look: (page: (typeof pages)[number]) => Promise<unknown>) =>
         Promise.all(pages.map(look));
-      await each((page) => page.getByRole("heading", { name: "Recent changes" }).waitFor());
+      await each((page) => page.getByRole("heading", { name: "Machines" }).waitFor());
       await home.kill();
       await each((page) => page.getByText("What you see is from").waitFor());
-      await each((page) => page.getByRole("heading", { name: "Recent changes" }).waitFor());
+      await each((page) => page.getByRole("heading", { name: "Machines" }).waitFor());
       await each((page) => page.locator("h1", { hasText: "not responding" }).waitFor());
       await each((page) => page.getByText(/^Last known state, from/).waitFor());
       await each((page) => page.getByRole("button", { name: "Try now" }).click());
@@ -23,6 +25,8 @@ export function connection(world: World): void {
       await each((page) => page.getByText("What you see is from").waitFor({ state: "detached" }));
       const silent = { hasText: "not responding" };
       await each((page) => page.locator("h1", silent).waitFor({ state: "detached" }));
+      await each((page) => goTo(page, "#/log"));
+      await each((page) => page.locator(".rows li").first().waitFor());
       await home.put("/notes/back", "1");
       await each((page) => page.getByText("put /notes/back").waitFor());
       await each((page) => page.context().close());
@@ -66,7 +70,7 @@ export function connection(world: World): void {
       const [first, second, third] = world.three;
       const page = await world.open(second);
       await page.getByText("All is well.").first().waitFor();
-      await page.getByText("If a machine dies").click();
+      await goTo(page, "#/machines");
       await page.getByText("Everything keeps working, and nothing is lost.").nth(2).waitFor();
       await first.put("/before", "1");
       await third.kill();
@@ -76,17 +80,17 @@ export function connection(world: World): void {
       await needs.getByRole("button", { name: "What to do" }).first().click();
       await needs.getByText("althing status --without 3").waitFor();
       await page.setViewportSize(SIZES.phone);
-      const lines = await page.getByRole("cell", { name: "away" }).evaluate((cell) => {
+      const lines = await page.getByText("Away", { exact: true }).evaluate((cell) => {
         const text = document.createRange();
         text.selectNodeContents(cell);
         return text.getClientRects().length;
       });
       assert.equal(lines, 1, "the long time beside it breaks no word");
-      const [table, list] = [
-        await page.getByRole("table").boundingBox(),
+      const [card, list] = [
+        await page.locator(".machine.silent").boundingBox(),
         await needs.boundingBox(),
       ];
-      assert.equal(table?.width, list?.width, "the table keeps the margin of the page");
+      assert.equal(card?.width, list?.width, "the card keeps the margin of the page");
       await page.setViewportSize(SIZES.desktop);
 
       await first.kill();
@@ -97,7 +101,7 @@ export function connection(world: World): void {
           timeout: 30_000,
         });
       assert.equal(await page.getByText("What you see is from").count(), 0, "its node answers");
-      await page.locator("nav a", { hasText: "Log" }).click();
+      await navigate(page, "Log");
       await page.getByText("put /before").waitFor();
       await page.context().close();
     });

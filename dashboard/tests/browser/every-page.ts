@@ -2,21 +2,15 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { firstPaint, SIZES, type Size, textOf, visitor } from "../support/browser.ts";
 import { checkAccess, checkWidth } from "../support/checks.ts";
+import { masthead } from "../support/navigation.ts";
 import { HARMLESS, openIn, type World } from "../support/world.ts";
 
-/** Each page, and words that are there once it is complete. */
+/** Pages with hostile names or a contract's forms, and words that show them complete. `screens.test.ts` has the rest. */
 const PAGES: [hash: string, words: string][] = [
-  ["#/", "Recent changes"],
-  ["#/programs", "Actors"],
+  ["#/", "leads"],
   ["#/programs/counter", "Use it"],
-  ["#/programs/ledger", "bank"],
   ["#/actors/bank", "The actor was created."],
-  ["#/apps", "There are no apps yet."],
-  ["#/care", "Certificates"],
-  ["#/people", "Nothing is shared."],
   ["#/log", "Changes per minute"],
-  ["#/log/1", "Entry 1"],
-  ["#/nowhere", "There is no such page."],
 ];
 
 export function everyPage(world: World): void {
@@ -36,7 +30,7 @@ export function everyPage(world: World): void {
       test("markup from elsewhere is text", async () => {
         const page = await world.open(world.home, "#/", size);
         const places: [hash: string, part: string][] = [
-          ["#/", "table"],
+          ["#/", ".machine-strip"],
           ["#/log", ".rows"],
           ["#/actors/bank", "pre"],
           ["#/actors/bank", ".lines"],
@@ -68,7 +62,7 @@ export function everyPage(world: World): void {
       if (isInShell || request.postData()?.includes("query:access.key.v1")) await route.fallback();
     });
     await page.reload({ waitUntil: "commit" });
-    await page.locator("nav a").first().waitFor();
+    await masthead(page).waitFor();
     assert.ok((await page.evaluate(firstPaint)) > 0);
     await context.close();
   });

@@ -9,7 +9,7 @@ export function programs(world: World): void {
   describe("programs", () => {
     test("a realm without any says what will be there", async () => {
       const page = await world.open(world.three[0], "#/programs", "phone");
-      await page.getByText("There are no programs yet.").waitFor();
+      await page.getByText("No programs yet").waitFor();
       await page.getByRole("button", { name: "Install the samples" }).waitFor();
       await page.context().close();
     });

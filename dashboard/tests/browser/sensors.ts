@@ -5,6 +5,7 @@ import { TEMPERATURE } from "../made-up/home.ts";
 import type { MadeUpWorld } from "../made-up/world.ts";
 import { SIZES, type Size, textOf } from "../support/browser.ts";
 import { checkAccess, checkWidth } from "../support/checks.ts";
+import { navigate } from "../support/navigation.ts";
 import { HARMLESS, HOSTILE } from "../support/world.ts";
 
 /** Each page, and words that are there once it is complete. */
@@ -136,9 +137,7 @@ export function sensors({ node, open }: MadeUpWorld): void {
     const { log } = node.home;
     log.put("/notes/dinner");
     log.last += 17_280;
-    const page = await open("#/");
-    await page.getByText("put /notes/dinner").waitFor();
-    await page.getByRole("link", { name: "See the full log" }).click();
+    const page = await open("#/log");
     await page.getByText("put /notes/dinner").waitFor();
     assert.equal(await page.getByText("put /readings/").count(), 0);
     await page.getByLabel("Include housekeeping").check();
@@ -164,9 +163,9 @@ export function sensors({ node, open }: MadeUpWorld): void {
     // The lists are on their way with the value of before, and the stream tells of this one.
     await page.getByText("All is well.").first().waitFor();
     node.measure(HUMIDITY, { value: 33.3 });
-    await page
-      .locator(".cards > div", { hasText: node.home.log.last.toLocaleString("en-US") })
-      .waitFor();
+    // Events arrive in order, so the page has the reading once it shows this.
+    node.tell("house", { ...node.home.house(), rest: "A later event." });
+    await page.getByText("A later event.").waitFor();
     release();
     await cardOf(page, "Humidity").getByText("33.3").waitFor();
     node.measure(HUMIDITY, { value: 48.2 });
@@ -180,7 +179,7 @@ export function sensors({ node, open }: MadeUpWorld): void {
     await cardOf(page, "Humidity").scrollIntoViewIfNeeded();
     const path = await line.locator("path").getAttribute("d");
     assert.equal(path?.match(/M/g)?.length, 2);
-    await page.locator("nav a", { hasText: "House" }).click();
+    await navigate(page, "Home");
     await page.getByRole("heading", { name: "Machines" }).waitFor();
     await line.waitFor();
     const asked = node.called.slice(before).filter(({ input }) => input.series === HUMIDITY);
@@ -198,7 +197,7 @@ export function sensors({ node, open }: MadeUpWorld): void {
     await star("Humidity").click();
     await page.locator('.star[aria-pressed="true"][aria-label^="Uptime"]').waitFor();
     await page.locator('.star[aria-pressed="false"][aria-label^="Humidity"]').waitFor();
-    await page.locator("nav a", { hasText: "House" }).click();
+    await navigate(page, "Home");
     await cardOf(page, "Uptime").getByText("3.2").waitFor();
     assert.equal(await cardOf(page, "Humidity").count(), 0);
     await page.context().close();
@@ -209,8 +208,8 @@ export function sensors({ node, open }: MadeUpWorld): void {
     const kept = [...node.home.readings];
     node.home.readings.clear();
     const page = await open("#/sensors", "phone");
-    await page.getByText("There are no readings yet.").waitFor();
-    await page.locator("nav a", { hasText: "House" }).click();
+    await page.getByText("No readings yet").waitFor();
+    await navigate(page, "Home");
     await page.getByRole("heading", { name: "Machines" }).waitFor();
     assert.doesNotMatch(await textOf(page), /All sensors/);
     for (const [series, reading] of kept) node.home.readings.set(series, reading);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { TEMPERATURE } from "../made-up/home.ts";
 import type { MadeUpWorld } from "../made-up/world.ts";
+import { navigate } from "../support/navigation.ts";
 
 const HASH = `#/sensors/${TEMPERATURE}`;
 
@@ -36,7 +37,7 @@ export function series({ node, open }: MadeUpWorld): void {
     test("it begins with the shortest range that holds all, and then with the chosen one", async () => {
       const { age } = node.home;
       const page = await open("#/sensors");
-      const back = () => page.locator("nav a", { hasText: "Sensors" }).click();
+      const back = () => navigate(page, "Devices", "Sensors");
       for (const [hours, name] of [
         [0.2, "Hour"],
         [20, "Day"],

@@ -3,6 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, test } from "node:test";
 import { textOf, visitor } from "../support/browser.ts";
+import { offered, signOut } from "../support/navigation.ts";
 import type { World } from "../support/world.ts";
 
 export function signIn(world: World): void {
@@ -15,7 +16,7 @@ export function signIn(world: World): void {
       await page.getByLabel("Or paste the address, or a token").fill(await world.home.page());
       await page.getByRole("button", { name: "Sign in" }).click();
       await page.getByRole("heading", { name: "Machines" }).waitFor();
-      await page.getByRole("button", { name: "Sign out" }).click();
+      await signOut(page);
       await page.getByRole("heading", { name: "Sign in" }).waitFor();
       assert.equal(await page.evaluate(() => localStorage.length), 0);
       await context.close();
@@ -37,10 +38,10 @@ export function signIn(world: World): void {
       const context = await visitor(world.browser, "desktop");
       const page = await context.newPage();
       await page.goto(`${home.address}/#token=${made.token}`);
-      await page.getByRole("heading", { name: "Recent changes" }).waitFor();
+      await page.getByRole("heading", { name: "Machines" }).waitFor();
       await home.run("token", "revoke", "tablet");
       await page.getByText("It may have expired or been revoked.").waitFor();
-      assert.equal(await page.getByRole("heading", { name: "Recent changes" }).count(), 0);
+      assert.equal(await page.getByRole("heading", { name: "Machines" }).count(), 0);
       await context.close();
     });
 
@@ -52,19 +53,7 @@ export function signIn(world: World): void {
       const page = await context.newPage();
       await page.goto(`${home.address}/#token=${made.token}`);
       await page.getByRole("heading", { name: "Machines" }).waitFor();
-      await page.getByRole("button", { name: "More" }).click();
-      const parts = await page
-        .locator("#page > nav a")
-        .evaluateAll((all) => all.map((it) => it.firstChild?.textContent));
-      assert.deepEqual(parts, [
-        "House",
-        "Automations",
-        "Devices",
-        "Alarms",
-        "Programs",
-        "Extensions",
-        "Care",
-      ]);
+      assert.deepEqual(await offered(page), ["Home", "Devices", "Extensions", "Programs"]);
       await page.goto(`${home.address}/#/log`);
       await page.getByText("This token may not read the log.").waitFor();
       assert.equal(await page.getByLabel("Search the log").count(), 0);

@@ -18,9 +18,10 @@ interface Violation {
 }
 
 export async function checkAccess(page: Page, hash: string): Promise<void> {
-  await page.evaluate(AXE);
+  if (!(await page.evaluate("'axe' in window"))) await page.evaluate(AXE);
+  // Describing the elements that pass would only take time.
   const violations = (await page.evaluate(
-    "axe.run().then((result) => result.violations)",
+    "axe.run({ resultTypes: ['violations'] }).then((result) => result.violations)",
   )) as Violation[];
   const told = violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
   assert.deepEqual(told, [], `what a screen reader cannot read on ${hash}`);

@@ -8,27 +8,23 @@ import type { Extension } from "../../src/extensions.ts";
 import { bill } from "../made-up/receipt.ts";
 import { Shelf } from "./capsules.ts";
 import { checkAccess, checkWidth } from "./checks.ts";
-import { REPOSITORY } from "./node.ts";
+import { type Machine, REPOSITORY } from "./node.ts";
 import type { Paged } from "./world.ts";
 
 const COMPONENT = join(REPOSITORY, "target/extensions/receipts.wasm");
 const MANIFEST = join(REPOSITORY, "packages/extensions/receipts/althing.toml");
+
+export async function installReceipts(node: Machine): Promise<void> {
+  await node.run("extension", "install", COMPONENT, "--manifest", MANIFEST, "--grant", "all");
+}
 
 export class Office extends Shelf {
   protected override furnish(): Promise<void> {
     return this.put("/receipts/early.pdf", bill("Corner Bakery", "2025-01-20", "0.10 EUR"));
   }
 
-  async install(): Promise<void> {
-    await this.node.run(
-      "extension",
-      "install",
-      COMPONENT,
-      "--manifest",
-      MANIFEST,
-      "--grant",
-      "all",
-    );
+  install(): Promise<void> {
+    return installReceipts(this.node);
   }
 
   /** Installs a version that also asks to read `paths`, and gives no answer. */

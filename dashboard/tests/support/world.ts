@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { launch, type Size, visitor } from "./browser.ts";
+import { masthead } from "./navigation.ts";
 import { Machine } from "./node.ts";
 
 /** Markup that would tell on itself, and a mark that turns a line around. */
@@ -50,7 +51,7 @@ export interface Paged {
 export async function openIn(context: BrowserContext, machine: Paged, hash = "#/"): Promise<Page> {
   const page = await context.newPage();
   await page.goto(await machine.page());
-  await page.locator("nav a").first().waitFor();
+  await masthead(page).waitFor();
   assert.doesNotMatch(page.url(), /token/, "the token has left the address");
   if (hash !== "#/") await page.evaluate((to) => location.assign(to), hash);
   return page;

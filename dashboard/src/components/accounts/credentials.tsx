@@ -1,7 +1,9 @@
+import { KeyRound } from "lucide-preact";
 import { type Credential, KINDS } from "../../accounts.ts";
 import { useAnswer } from "../../answer.ts";
 import { plain } from "../../words.ts";
 import { Command } from "../command.tsx";
+import { Empty } from "../empty.tsx";
 import { Problem } from "../problem.tsx";
 import { CredentialForm, Opener } from "./forms.tsx";
 import { Heading } from "./heading.tsx";
@@ -12,7 +14,7 @@ export function Credentials() {
     <section aria-labelledby="credentials">
       <h2 id="credentials">Credentials</h2>
       <Problem error={error} />
-      {value?.credentials.length === 0 && <Empty />}
+      {value?.credentials.length === 0 && <NoCredentials />}
       <ul class="list padded">
         {value?.credentials.map((credential) => (
           <Item key={credential.name} credential={credential} />
@@ -23,14 +25,11 @@ export function Credentials() {
   );
 }
 
-function Empty() {
+function NoCredentials() {
   return (
-    <div class="empty">
-      <p>
-        <b>No credentials are stored yet.</b> A credential is a password, an API key or a webhook
-        address.
-      </p>
-    </div>
+    <Empty icon={KeyRound} title="No credentials are stored">
+      <p>A credential is a password, an API key or a webhook address. Owners add them.</p>
+    </Empty>
   );
 }
 

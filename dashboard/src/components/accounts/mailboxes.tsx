@@ -1,7 +1,10 @@
+import { Mail } from "lucide-preact";
 import type { Mailbox } from "../../accounts.ts";
 import { useAnswer } from "../../answer.ts";
 import { count, plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { Command } from "../command.tsx";
+import { Empty } from "../empty.tsx";
 import { Problem } from "../problem.tsx";
 import { Ago } from "../time.tsx";
 import { MailboxForm, Opener } from "./forms.tsx";
@@ -13,7 +16,7 @@ export function Mailboxes() {
     <section aria-labelledby="mailboxes">
       <h2 id="mailboxes">Mailboxes</h2>
       <Problem error={error} />
-      {value?.accounts.length === 0 && <Empty />}
+      {value?.accounts.length === 0 && <NoMailboxes />}
       <ul class="list padded">
         {value?.accounts.map((mailbox) => (
           <Item key={mailbox.name} mailbox={mailbox} />
@@ -24,13 +27,13 @@ export function Mailboxes() {
   );
 }
 
-function Empty() {
+function NoMailboxes() {
   return (
-    <div class="empty">
-      <p>
-        <b>No mailbox is connected.</b> Connect one to receive receipts by email.
-      </p>
-    </div>
+    <Empty icon={Mail} title="No mailbox is connected">
+      <Allowed to="put" at="/.althing/credentials" otherwise="An owner can connect one.">
+        <p>Connect one to receive receipts by email.</p>
+      </Allowed>
+    </Empty>
   );
 }
 

@@ -1,3 +1,4 @@
+import { Trash2 } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
@@ -8,6 +9,7 @@ import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
 import { plain, size } from "../../words.ts";
 import { Allowed } from "../allowed.tsx";
+import { Empty } from "../empty.tsx";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
 import { Time } from "../time.tsx";
@@ -40,10 +42,9 @@ export function Versions({ path, exact = false, children }: Props) {
     <>
       {!exact && <Problem error={error} />}
       {!exact && value && versions.length === 0 && (
-        <p class="empty">
-          The trash is empty. Deleted and replaced files stay in the trash for 30 days, unless a
-          policy says otherwise.
-        </p>
+        <Empty icon={Trash2} title="The trash is empty">
+          Deleted and replaced files stay in the trash for 30 days, unless a policy says otherwise.
+        </Empty>
       )}
       {versions.length > 0 && children}
       <ul class="list versions">

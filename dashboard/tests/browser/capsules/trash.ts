@@ -27,6 +27,6 @@ export function trash(shelf: Shelf): void {
     await press(page, "Empty the trash…");
     await press(page, "Delete them permanently");
     await page.getByText("Permanently deleted 1 file.").waitFor();
-    await page.getByText("The trash is empty.").waitFor();
+    await page.getByText("The trash is empty").waitFor();
   });
 }

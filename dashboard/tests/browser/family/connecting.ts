@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { press } from "../../support/capsules.ts";
 import type { Family } from "../../support/family.ts";
+import { navigate } from "../../support/navigation.ts";
 import { checkPage } from "../../support/office.ts";
 
 function shown(page: Page, name: string): Promise<string> {
@@ -12,7 +13,7 @@ function shown(page: Page, name: string): Promise<string> {
 export function connecting(family: Family): void {
   test("a member sets up a phone, sees its contact, and revokes it", async (t) => {
     const page = await family.phoneOf("ben", t, "#/");
-    await page.getByRole("link", { name: "Phones and computers" }).tap();
+    await navigate(page, "Phones and computers");
     await press(page, "Set up a phone…");
     await page.getByLabel("Name of the phone").fill("Pixel 8");
     await checkPage(page);
@@ -24,13 +25,24 @@ export function connecting(family: Family): void {
     const address = await shown(page, "Address");
     assert.equal(address, `${family.node.address}/dav/camera/ben/pixel-8/`);
     const password = await shown(page, "Password");
-    const authorization = `Basic ${btoa(`${await shown(page, "User")}:${password}`)}`;
+    let authorization = `Basic ${btoa(`${await shown(page, "User")}:${password}`)}`;
     const list = () =>
       fetch(address, { method: "PROPFIND", headers: { authorization, depth: "1" } });
     assert.equal((await list()).status, 207);
     await press(page, "Done");
     await page.getByText(password).waitFor({ state: "detached" });
     await page.getByText("Last contact:").waitFor();
+
+    await press(page, "Set up a phone…");
+    await page.getByLabel("Name of the phone").fill("Pixel 8");
+    await page.locator("form:invalid").waitFor();
+    await page.getByLabel("Yes, it is the same phone").check();
+    await press(page, "Replace the password");
+    assert.equal(await shown(page, "Address"), address);
+    authorization = `Basic ${btoa(`ben:${await shown(page, "Password")}`)}`;
+    await press(page, "Done");
+    await page.getByText("Has not connected yet").waitFor();
+    assert.equal((await list()).status, 207);
 
     await press(page, "Revoke…");
     await press(page, "Revoke it");

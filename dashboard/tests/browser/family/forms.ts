@@ -11,11 +11,11 @@ const FORMS = [
   { hash: "#/files/forms/", ready: "Options", form: "Share…", of: ["owner", "ann"] },
   {
     hash: "#/automations",
-    ready: "There are none yet.",
+    ready: "No automations yet",
     form: "Create an automation",
     of: ["owner", "ann"],
   },
-  { hash: "#/alarms", ready: "An alarm notifies you", form: "Set an alarm", of: ["owner", "ann"] },
+  { hash: "#/alarms", ready: "No alarms yet", form: "Set an alarm", of: ["owner", "ann"] },
   {
     hash: "#/accounts",
     ready: "No credentials are stored",

@@ -26,10 +26,6 @@ export interface Row extends Searchable {
   /** Actors that were made, or were sent something. */
   actors: string[];
   failed: boolean;
-  /** Whether the entry names a path in a private folder. */
-  isPrivate: boolean;
-  /** The paths of the files and keys that it names. */
-  paths: string[];
   /** Whether the realm or a node did it for itself, and no person asked for it. */
   isHousekeeping: boolean;
 }
@@ -224,8 +220,6 @@ export function rowOf(entry: Entry): Row {
     programs: [...new Set(instructions.map((instruction) => instruction.program))],
     actors: instructions.flatMap(actorOf),
     failed: failures.length > 0,
-    isPrivate: entry.private === true,
-    paths: [...new Set(instructions.flatMap(({ args }) => keysIn(args)).flatMap(pathOf))],
     isHousekeeping: entry.kind !== "signed" || instructions.every(isUpkeep),
     ...searchableOf(entry),
   };
@@ -264,21 +258,6 @@ function keysIn(args: Json | undefined): string[] {
 
 export function isChange(row: Row): boolean {
   return !row.isHousekeeping;
-}
-
-/** A sidecar counts as its file. The realm's own keys are shared by unrelated entries. */
-function pathOf(key: string): string[] {
-  return key.startsWith("/.althing/") || MEASURED.test(key) ? [] : key.split("/.vdfs/", 1);
-}
-
-/** The changes that name no private file, not even by a path that it had before it was hidden. */
-export function openChanges(newestFirst: Row[]): Row[] {
-  const hidden = new Set<string>();
-  return newestFirst.filter(isChange).filter(({ isPrivate, paths }) => {
-    const isHidden = isPrivate || paths.some((path) => hidden.has(path));
-    if (isHidden) for (const path of paths) hidden.add(path);
-    return !isHidden;
-  });
 }
 
 export interface Filter {

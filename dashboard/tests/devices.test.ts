@@ -121,8 +121,9 @@ test(
     await goTo(page, "#/devices");
     await page
       .getByRole("region", { name: "Switches" })
-      .getByRole("link", { name: "Valve" })
+      .getByRole("button", { name: "Valve" })
       .click();
+    await page.getByRole("link", { name: "Details of Valve" }).click();
     for (const topic of ["bath/leak", "sink/leak"]) await broker.publish(topic, "ON");
     await page.getByText("Wants it off (CLOSE), because Bath: leak is").waitFor();
     await broker.publish("bath/leak", "OFF");
@@ -262,6 +263,44 @@ test("a recorded motion sensor keeps the delay that it announces", STEP, async (
   await check();
 });
 
+test(
+  "a tile switches only by a named button, and shows no state that was not reported",
+  STEP,
+  async () => {
+    const command = { topic: "door/set", on: "LOCK", off: "UNLOCK" };
+    await record("door/state", "ON", { command });
+    const nextCommand = await broker.listen(command.topic);
+    await goTo(page, "#/");
+    const tile = page.locator(".switch-tile", { hasText: "Door" });
+    const head = tile.getByRole("button", { name: "Door On (LOCK)" });
+    await head.dblclick();
+    await broker.publish(command.topic, "nothing came before");
+    assert.equal(await nextCommand(), "nothing came before");
+    await head.click();
+    await check();
+    await press(page, "Switch off (UNLOCK)");
+    assert.equal(await nextCommand(), "UNLOCK");
+    await head.click();
+    await tile.getByText("The device has not reported that it is off.").waitFor();
+    await broker.publish("door/state", "OFF");
+    await tile.getByRole("button", { name: "Door Off (UNLOCK)" }).waitFor();
+  },
+);
+
+test("a device is put in a room, and taken out again", STEP, async () => {
+  for (const [room, place] of [
+    ["<b>Küche", '.room:has(h3:text-is("<b>Küche"))'],
+    ["", ".room.unplaced"],
+  ] as const) {
+    await goTo(page, VALVE);
+    await field("Room").fill(room);
+    await press(page, "Set the room");
+    await page.getByText("Saved.").waitFor();
+    await goTo(page, "#/");
+    await page.locator(place).getByRole("button", { name: "Valve" }).waitFor();
+  }
+});
+
 test("a token for the lamp switches it, and only looks at the valve", STEP, async () => {
   const { key, token } = await node.run<{ key: string; token: string }>(
     "token",
@@ -276,6 +315,10 @@ test("a token for the lamp switches it, and only looks at the valve", STEP, asyn
   await goTo(page, VALVE);
   await page.getByText("Off (CLOSE). A change by hand stands for 1 hour.").waitFor();
   assert.equal(await page.getByRole("button", { name: /Switch|Hand back|Save/ }).count(), 0);
+  await goTo(page, "#/");
+  await page.getByRole("button", { name: "Valve" }).click();
+  await page.getByRole("link", { name: "Details of Valve" }).waitFor();
+  assert.equal(await page.getByRole("button", { name: /^Switch/ }).count(), 0);
   await goTo(page, "#/devices/lamp/state");
   await press(page, "Switch on");
   await page.getByText("It is on, because child switched it on by hand.").waitFor();

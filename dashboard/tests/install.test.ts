@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { after, before, test } from "node:test";
-import { setTimeout as pause } from "node:timers/promises";
 import { complaints } from "./support/browser.ts";
 import { bundled } from "./support/bundle.ts";
 import { goTo, press, Shelf } from "./support/capsules.ts";
 import { checkPage, shows } from "./support/office.ts";
+import { until } from "./support/until.ts";
 
 const INSTALL = "action:package.install.v1";
 /** The bundled copy of the binary has no second program beside it. */
@@ -48,14 +48,6 @@ function measure(series: string): Promise<unknown> {
 async function rules(): Promise<string[]> {
   const lists = [await node.printed("alarm", "list"), await node.printed("automation", "list")];
   return lists.join().match(/^sample-\w+/gm) ?? [];
-}
-
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const end = Date.now() + 120_000;
-  while (!(await holds())) {
-    assert.ok(Date.now() < end, `${what} did not come`);
-    await pause(100);
-  }
 }
 
 test("only an owner installs, and only a shipped thing", async () => {

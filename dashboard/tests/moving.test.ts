@@ -275,7 +275,7 @@ async function outlive(t: TestContext, victim: Member, folder: string, fail: () 
   await check(page);
   await assertStored(survivor, `${folder}photos`, photos);
 
-  await goTo(page, "#/");
+  await goTo(page, "#/log");
   const last = `${folder}ended`;
   assert.equal(await sync.ended, 0, sync.lines.join("\n"));
   await assertStored(survivor, `${folder}papers`, papers);

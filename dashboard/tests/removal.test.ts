@@ -35,7 +35,7 @@ test("the home page shows the doctor's warnings", async () => {
 });
 
 test("the only keeper is removed only after the loss was named and accepted", async () => {
-  const page = await openIn(await visitor(browser, "phone"), pi, "#/people");
+  const page = await openIn(await visitor(browser, "phone"), pi, "#/machines");
   const machines = page.getByRole("list", { name: "Machines" });
   const press = (name: string) => machines.getByRole("button", { name, exact: true }).click();
   await press("Remove…");
@@ -46,6 +46,6 @@ test("the only keeper is removed only after the loss was named and accepted", as
   assert.equal(await (await pi.fetch("/v1/capsules/photo")).text(), "the only copy");
 
   await press("Remove it and lose files");
-  await machines.waitFor({ state: "detached" });
+  await machines.locator(".machine").nth(1).waitFor({ state: "detached" });
   await page.context().close();
 });

@@ -76,7 +76,7 @@ function field(label: string) {
 
 /** The card of the only sensor of a device. */
 function card(device: string) {
-  return page.locator("section > div", { has: page.getByRole("heading", { name: device }) });
+  return page.locator(".sensor", { has: page.locator(".place", { hasText: device }) });
 }
 
 async function check(): Promise<void> {

@@ -20,12 +20,10 @@ interface ValueProps {
 }
 
 interface CardProps extends ValueProps {
-  /** Says where the sensor is, when no heading does. */
-  hasPlace?: boolean;
   children?: ComponentChildren;
 }
 
-export function SensorCard({ reading, input, hasPlace = false, children }: CardProps) {
+export function SensorCard({ reading, input, children }: CardProps) {
   const { series } = reading;
   const titles = useTitles();
   const isMeasurement = (input?.kind ?? "measurement") === "measurement";
@@ -33,7 +31,9 @@ export function SensorCard({ reading, input, hasPlace = false, children }: CardP
     <li class={isOld(reading) ? "sensor silent" : "sensor"}>
       <a href={to.series(series)}>{titles.sensor(series)}</a>
       {children}
-      {hasPlace && <small class="place">{titles.place(series)}</small>}
+      <small class="place">
+        {titles.room(series) === null ? titles.place(series) : titles.device(series)}
+      </small>
       <Value reading={reading} input={input} />
       {isMeasurement && <LastDay series={series} />}
       <State reading={reading} />
@@ -45,7 +45,7 @@ export function SensorCard({ reading, input, hasPlace = false, children }: CardP
 }
 
 /** Whether the reading has no current value. */
-function isOld({ stale, quality }: Reading): boolean {
+export function isOld({ stale, quality }: Reading): boolean {
   return stale || quality === "bad";
 }
 

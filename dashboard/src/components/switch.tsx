@@ -44,7 +44,7 @@ export function SwitchControl(props: Props) {
   const seesDevice = access.may("status");
   return (
     <div class="switch">
-      {isAllowed && <Buttons {...props} />}
+      {isAllowed && <SwitchButtons {...props} />}
       {seesDevice && <Outlook series={props.series} />}
       {isAllowed && !seesDevice && <p class="soft">Its rules may switch it back later.</p>}
     </div>
@@ -72,7 +72,12 @@ function Outlook({ series }: { series: string }) {
   );
 }
 
-function Buttons({ series, command, reading }: Props) {
+interface ButtonsProps extends Props {
+  /** Hides the buttons. A refusal or a missing report stays in sight. */
+  isFolded?: boolean;
+}
+
+export function SwitchButtons({ series, command, reading, isFolded = false }: ButtonsProps) {
   const name = useTitles().series(series);
   const { sending, send } = useSender();
   const [request, setRequest] = useState<Request | null>(null);
@@ -84,7 +89,7 @@ function Buttons({ series, command, reading }: Props) {
     const timer = setTimeout(() => setRequest({ ...request, state: "overdue" }), REPORT_WAIT_MS);
     return () => clearTimeout(timer);
   }, [request, reported]);
-  const isOutdated = request?.state === "followed" && reported !== request.position;
+  const isOutdated = request?.state === "followed" && (isFolded || reported !== request.position);
   const turn = async (position: Position) => {
     setRequest(null);
     const payload = command[position];
@@ -94,18 +99,20 @@ function Buttons({ series, command, reading }: Props) {
   };
   return (
     <>
-      <fieldset class="buttons" aria-label={name}>
-        {POSITIONS.map((position) => (
-          <button
-            key={position}
-            type="button"
-            disabled={sending.state === "waiting"}
-            onClick={() => turn(position)}
-          >
-            Switch {positionWords(position, command)}
-          </button>
-        ))}
-      </fieldset>
+      {!isFolded && (
+        <fieldset class="buttons" aria-label={name}>
+          {POSITIONS.map((position) => (
+            <button
+              key={position}
+              type="button"
+              disabled={sending.state === "waiting"}
+              onClick={() => turn(position)}
+            >
+              Switch {positionWords(position, command)}
+            </button>
+          ))}
+        </fieldset>
+      )}
       <div aria-live="polite">
         <Failure sending={sending} />
         {request && !isOutdated && <Progress {...request} />}

@@ -8,6 +8,7 @@ import { History } from "../components/automations/parts.tsx";
 import { ByHand } from "../components/devices/by-hand.tsx";
 import { Hold } from "../components/devices/hold.tsx";
 import { Reported } from "../components/devices/reported.tsx";
+import { RoomForm } from "../components/devices/room-form.tsx";
 import { DeviceSettings } from "../components/devices/settings.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
@@ -67,6 +68,7 @@ function Facts({ device, title }: { device: Device; title: string }) {
           </p>
         )}
       </section>
+      <RoomForm key={device.series} series={device.series} />
       <History events={device.history} say={say} />
       <p class="more buttons">
         <a href={to.series(device.series)}>See its chart</a>

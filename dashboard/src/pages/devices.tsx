@@ -1,3 +1,4 @@
+import { useAccess } from "../access.ts";
 import { usePolled } from "../answer.ts";
 import { call } from "../api.ts";
 import { useCell } from "../cell.ts";
@@ -6,7 +7,7 @@ import { BoardCommands } from "../components/board-commands.tsx";
 import { Broker } from "../components/broker.tsx";
 import { Command } from "../components/command.tsx";
 import { DeviceList } from "../components/device-list.tsx";
-import { SwitchedDevices } from "../components/devices/list.tsx";
+import { Switches } from "../components/devices/rooms.tsx";
 import { PluginList } from "../components/plugin-list.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Spokes } from "../components/spokes.tsx";
@@ -19,17 +20,13 @@ export function DevicesPage() {
   // Files of plugins change without an entry of the log.
   const ask = () => call("query:device.list.v1", {});
   const { value, error } = usePolled("the devices", ask, { ages: true });
-  const here = useCell(house)?.machines.find((machine) => machine.here);
   return (
     <>
       <Title tab="Devices">Devices</Title>
-      <p class="lead">
-        The switches of the house, and the devices connected to{" "}
-        {here ? plain(here.name) : "this machine"}, which serves this page.
-      </p>
-      <Problem error={error} />
-      <SwitchedDevices />
+      <p class="lead">The switches of the house, room by room.</p>
+      <Switches />
       <Spokes />
+      <Problem error={error} />
       {value && <Board value={value} />}
       <BoardCommands here={value?.node} />
       {value && <PluginList devices={value} />}
@@ -39,7 +36,10 @@ export function DevicesPage() {
 }
 
 function Board({ value: { board, leds, screen, devices } }: { value: Devices }) {
+  const here = useCell(house)?.machines.find((machine) => machine.here);
+  const { managesNode } = useAccess();
   if (board === null || board === "machine") {
+    if (!managesNode) return null;
     return (
       <div class="empty">
         <p>
@@ -64,7 +64,7 @@ function Board({ value: { board, leds, screen, devices } }: { value: Devices }) 
       )}
       {devices.length > 0 && (
         <>
-          <h2>On the board</h2>
+          <h2>On the board{here && ` of ${plain(here.name)}`}</h2>
           <DeviceList devices={devices} isSimulated={isSimulated} />
         </>
       )}

@@ -4,8 +4,6 @@ import { useAnswer } from "../answer.ts";
 import { AddPerson } from "../components/people/add-person.tsx";
 import { Holders } from "../components/people/holders.tsx";
 import { Links } from "../components/people/links.tsx";
-import { Invitations } from "../components/people/machines.tsx";
-import { RemovableMachines } from "../components/people/removal.tsx";
 import { Sharers } from "../components/people/sharers.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
@@ -28,7 +26,7 @@ export function PeoplePage() {
   const people = all.filter((holder) => !isOnlyLink(holder));
   return (
     <div class="people">
-      <Title tab="People">People and machines</Title>
+      <Title tab="People">People</Title>
       <p class="lead">Everyone who has access to this house. You can revoke access at any time.</p>
       <h2>People</h2>
       <Problem error={error} />
@@ -48,13 +46,6 @@ export function PeoplePage() {
         <p class="soft">Nothing is shared. Open a folder, and press Share.</p>
       )}
       {access.may("grant") && <Sharers people={people} />}
-      {access.may("member_invite") && (
-        <>
-          <h2>Machines</h2>
-          <RemovableMachines />
-          <Invitations />
-        </>
-      )}
     </div>
   );
 }

@@ -1,5 +1,7 @@
+import { Thermometer } from "lucide-preact";
+import { SETTINGS, useAccess } from "../access.ts";
 import { useChosen } from "../chosen.ts";
-import { Command } from "../components/command.tsx";
+import { Empty } from "../components/empty.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
 import { SensorCard } from "../components/sensor.tsx";
@@ -7,10 +9,11 @@ import { Star } from "../components/star.tsx";
 import { Title } from "../components/title.tsx";
 import { useInputs } from "../mqtt.ts";
 import { useReadings } from "../readings.ts";
+import { byRoom } from "../rooms.ts";
 import { to } from "../route.ts";
 import { inputOf } from "../switches.ts";
 import { useTitles } from "../titles/store.ts";
-import { MQTT_NODE } from "../titles/titles.ts";
+import { MQTT_NODE, type Titles } from "../titles/titles.ts";
 import type { Reading } from "../types.ts";
 import { plain } from "../words.ts";
 
@@ -23,67 +26,68 @@ export function SensorsPage() {
     <>
       <Title tab="Sensors">Sensors</Title>
       <p class="lead">
-        The latest readings from your machines. Star a sensor to show it on the home page.
+        Star a sensor to show it on the home page. Open one for its history and its room.
       </p>
       <Problem error={error} />
       <Failure sending={sending} />
       {readings?.length === 0 && <NoSensors />}
-      {groups(readings ?? [], ({ node }) => node).map(([node, ofNode]) => (
-        <section key={node} aria-label={nodeWords(node)}>
-          <h2>{nodeWords(node)}</h2>
-          {groups(ofNode, ({ plugin }) => plugin).map(([plugin, ofPlugin]) => (
-            <div key={plugin}>
-              <h3>{titles.device(`${node}/${plugin}`)}</h3>
-              <ul class="sensors">
-                {ofPlugin.map((reading) => (
-                  <SensorCard
-                    key={reading.series}
-                    reading={reading}
-                    input={inputOf(reading.series, inputs)}
-                  >
-                    <Star
-                      name={titles.sensor(reading.series)}
-                      isChosen={chosen?.includes(reading.series) ?? false}
-                      onClick={() => toggle(reading.series)}
-                    />
-                  </SensorCard>
-                ))}
-              </ul>
-            </div>
-          ))}
+      {groupsOf(readings ?? [], titles).map(({ id, heading, readings }) => (
+        <section key={id}>
+          <h2>{heading}</h2>
+          <ul class="sensors">
+            {readings.map((reading) => (
+              <SensorCard
+                key={reading.series}
+                reading={reading}
+                input={inputOf(reading.series, inputs)}
+              >
+                <Star
+                  name={titles.sensor(reading.series)}
+                  isChosen={chosen?.includes(reading.series) ?? false}
+                  onClick={() => toggle(reading.series)}
+                />
+              </SensorCard>
+            ))}
+          </ul>
         </section>
       ))}
     </>
   );
 }
 
-function nodeWords(node: string): string {
-  return node === MQTT_NODE ? "MQTT devices" : plain(node);
+interface Group {
+  id: string;
+  heading: string;
+  readings: Reading[];
 }
 
-function groups(readings: Reading[], nameOf: (reading: Reading) => string): [string, Reading[]][] {
-  const found = new Map<string, Reading[]>();
-  for (const reading of readings) {
-    const name = nameOf(reading);
-    found.set(name, [...(found.get(name) ?? []), reading]);
-  }
-  return [...found];
+/** A group for each room. Sensors that are in no room are grouped by their machine. */
+function groupsOf(readings: Reading[], titles: Titles): Group[] {
+  return byRoom(readings, titles).flatMap(({ name, things }) => {
+    if (name !== null) return [{ id: `room ${name}`, heading: name, readings: things }];
+    return [...new Set(things.map(({ node }) => node))].map((node) => ({
+      id: `node ${node}`,
+      heading: node === MQTT_NODE ? "MQTT devices" : plain(node),
+      readings: things.filter((reading) => reading.node === node),
+    }));
+  });
 }
 
 function NoSensors() {
+  const mayConnect = useAccess().may("put", `${SETTINGS}/mqtt`);
   return (
-    <div class="empty">
+    <Empty icon={Thermometer} title="No readings yet">
       <p>
-        <b>There are no readings yet.</b> Each sensor will appear here with its current value and
-        its history. Many home sensors announce themselves to an MQTT broker.
+        Each sensor will appear here with its value and its history.{" "}
+        {mayConnect
+          ? "Many home sensors announce themselves to an MQTT broker."
+          : "An owner can add them."}
       </p>
-      <p>
+      {mayConnect && (
         <a class="button" href={to.devices}>
           Connect a broker
         </a>
-      </p>
-      <p>A node with a simulated board has sensors to try:</p>
-      <Command>althing up --board simulated</Command>
-    </div>
+      )}
+    </Empty>
   );
 }

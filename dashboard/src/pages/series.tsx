@@ -3,6 +3,7 @@ import { useAccess } from "../access.ts";
 import { useChosen } from "../chosen.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { Chart, type Series } from "../components/chart.tsx";
+import { RoomForm } from "../components/devices/room-form.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Rename } from "../components/rename.tsx";
@@ -76,6 +77,7 @@ export function SeriesPage({ series }: { series: string }) {
           </Allowed>
         </p>
       )}
+      {(reading || input) && <RoomForm key={series} series={series} />}
       {(reading || input) && <Names series={series} />}
     </>
   );

@@ -29,6 +29,12 @@ export class Titles {
     return isolated(this.given.series[deviceOf(id)] ?? fallback);
   }
 
+  /** The room of a series' device, if it is in one. */
+  room(series: string): string | null {
+    const room = titleIn(this.given.rooms ?? {}, deviceOf(series));
+    return room === undefined ? null : isolated(room);
+  }
+
   /** The device of a series, and its machine if it has one. */
   place(series: string): string {
     const [node = ""] = series.split("/");

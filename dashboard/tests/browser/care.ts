@@ -7,10 +7,10 @@ import type { World } from "../support/world.ts";
 
 export function care(world: World): void {
   describe("care", () => {
-    test("the first page shows a backup as soon as it is made", async (t) => {
+    test("the Machines screen shows a backup as soon as it is made", async (t) => {
       const folder = mkdtempSync(join(tmpdir(), "althing-backups-"));
       t.after(() => rmSync(folder, { recursive: true }));
-      const page = await world.open(world.home, "#/", "phone");
+      const page = await world.open(world.home, "#/machines", "phone");
       t.after(() => page.context().close());
       await page.getByText("No backup has been made yet.").waitFor();
       await world.home.run("backup", folder);

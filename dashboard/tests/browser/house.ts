@@ -8,25 +8,16 @@ const TABS = 8;
 
 export function house(world: World): void {
   describe("the house", () => {
-    test("it shows a change as it happens, in the words of the log", async (t) => {
+    test("its strip leads to the machines, with their leader and their disks", async (t) => {
       const page = await world.open(world.home, "#/", "phone");
       t.after(() => page.context().close());
-      await page.getByRole("heading", { name: "Recent changes" }).waitFor();
-      await world.home.put("/notes/dinner", "soup");
-      await page.getByText("put /notes/dinner").waitFor();
-    });
-
-    test("the number of entries grows with the log", async (t) => {
-      const page = await world.open(world.home);
-      t.after(() => page.context().close());
-      const entries = page.locator(".cards > div", { hasText: "Entries in the log" }).locator("dd");
-      for (const value of ["1", "2"]) {
-        await world.home.put("/notes/count", value);
-        const { last } = (await world.home.call("query:log.list.v1", { limit: 1 })) as {
-          last: number;
-        };
-        await entries.getByText(last.toLocaleString("en-US"), { exact: true }).waitFor();
-      }
+      await page.getByRole("link", { name: /leads/ }).click();
+      const card = page.locator(".machine");
+      await card.getByText("Leads", { exact: true }).waitFor();
+      const used = await card
+        .getByRole("progressbar")
+        .evaluate((bar: HTMLProgressElement) => bar.position);
+      assert.ok(used > 0 && used < 1, `the bar is at ${used}`);
     });
 
     test("eight tabs at once all stay up to date", async (t) => {
@@ -35,8 +26,8 @@ export function house(world: World): void {
       // One at a time, so that no timeout has to cover the start of eight tabs.
       const tabs: Page[] = [];
       while (tabs.length < TABS) {
-        const tab = await openIn(context, world.home);
-        await tab.getByRole("heading", { name: "Recent changes" }).waitFor();
+        const tab = await openIn(context, world.home, "#/log");
+        await tab.locator(".rows li").first().waitFor();
         tabs.push(tab);
       }
       await world.home.put("/notes/tabs", "8");
@@ -44,9 +35,9 @@ export function house(world: World): void {
     });
 
     test("a hidden tab asks for nothing, and goes on when it is seen", async (t) => {
-      const page = await world.open(world.home);
+      const page = await world.open(world.home, "#/log");
       t.after(() => page.context().close());
-      await page.getByRole("heading", { name: "Recent changes" }).waitFor();
+      await page.locator(".rows li").first().waitFor();
       const closed = page.waitForEvent("requestfailed", (request) =>
         request.url().endsWith("/v1/live"),
       );

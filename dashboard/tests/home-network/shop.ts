@@ -32,7 +32,7 @@ reason = "To show the list."
 `;
 
 /** Builds outside the hosts' network, because the first build downloads its tools. */
-async function build(project: string): Promise<string> {
+export async function build(project: string): Promise<string> {
   const env = {
     ...process.env,
     ALTHING_TOOLS: join(REPOSITORY, "target/tools"),

@@ -1,11 +1,15 @@
-// The picture of the README: the first page of a home with three machines. The readings are made up. They and
-// everything else were put there through the node's own operations.
+// The home page and the Machines screen of a house with three machines. The photos, readings and devices are made
+// up, and were put there through the node's own operations.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Output } from "../../src/operations.ts";
+import { build } from "../home-network/shop.ts";
 import { landscapes } from "../made-up/landscapes.ts";
+import { LOGIN, type Mosquitto } from "../support/mosquitto.ts";
 import type { Machine } from "../support/node.ts";
-import type { Scene } from "./scene.ts";
+import { until } from "../support/until.ts";
+import { LONG, type Scene } from "./scene.ts";
 
 const STEP_MS = 5 * 60_000;
 const STEPS_A_DAY = 288;
@@ -17,33 +21,66 @@ interface Sensor {
   at(part: number): number;
 }
 
-const DAMP: Sensor = { series: "cellar/dht22/humidity", unit: "%", at: wave(63, 6, 2.2) };
 const SENSORS: Sensor[] = [
-  { series: "kitchen/bme680/temperature", unit: "°C", at: wave(21.2, 1.4, 1) },
-  { series: "garden/aht20/temperature", unit: "°C", at: wave(11.5, 5, 0.8) },
-  DAMP,
-  { series: "garden/bmp280/pressure", unit: "hPa", at: wave(1012, 4, 0.45) },
+  { series: "kitchen-pi/climate/temperature", unit: "°C", at: wave(21.2, 1.4, 1) },
+  { series: "kitchen-pi/climate/humidity", unit: "%", at: wave(47, 5, 2.2) },
+  { series: "attic/weather/temperature", unit: "°C", at: wave(16.5, 5, 0.8) },
+  { series: "attic/weather/pressure", unit: "hPa", at: wave(1012, 4, 0.45) },
+  { series: "desktop/air/temperature", unit: "°C", at: wave(21.8, 1, 1.2) },
+  { series: "desktop/air/humidity", unit: "%", at: wave(44, 4, 1.6) },
 ];
+
+/** Each room has one device with sensors, one switch that is on, and one that is off. */
+const ROOMS = [
+  { room: "Garden", sensor: "attic/weather", title: "Terrace", on: "fountain", off: "sprinkler" },
+  { room: "Kitchen", sensor: "kitchen-pi/climate", title: "Window", on: "lights", off: "coffee" },
+  {
+    room: "Living room",
+    sensor: "desktop/air",
+    title: "Bookshelf",
+    on: "floor-lamp",
+    off: "heater",
+  },
+];
+
+/** The tutorial's manifest also names a sensor and a webhook, which this house lacks. */
+const APP_MANIFEST = `name = "shopping"
+version = "0.1.0"
+description = "What we need to buy"
+
+[http]
+title = "Shopping list"
+visitors = ["role:household"]
+`;
 
 export async function drawHouse(scene: Scene): Promise<void> {
   const home = scene.machine("kitchen-pi");
   await home.up();
-  for (const sensor of SENSORS) await measure(home, sensor);
-  await home.put("/page/sensors", JSON.stringify(SENSORS.map(({ series }) => series)));
+  await installApp(home);
   for (const name of ["desktop", "attic"]) await scene.machine(name).join(home);
-  await furnish(home);
+  await addPhotos(home, await landscapes(scene.browser));
+  await furnishRooms(home, await scene.broker());
+  await home.printed("key", "recovery", "--out", join(home.data, "../words.txt"));
+  await home.printed("backup", scene.otherDisk());
 
-  const page = await scene.desktop(home, 1366, 768);
-  await page.getByText("3 machines agree").waitFor({ timeout: 60_000 });
-  await page.getByText("/cellar/dehumidifier").first().waitFor();
-  await usePhone(home, await landscapes(scene.browser));
-  await page.reload();
-  await page.getByText("/notes/shopping").waitFor();
-  await page.getByText("All files are intact").waitFor();
+  const machines = await scene.desktop(home, 1366, 776, "#/machines");
+  await machines.getByText("One of them may fail").waitFor(LONG);
+  await machines.getByText("has its share").nth(2).waitFor(LONG);
+  await machines.getByText("All files are intact").waitFor(LONG);
+  await scene.save(machines, "machines.png");
+
+  const page = await scene.desktop(home, 1366, 840);
   await page
-    .locator(".sensor svg")
+    .locator(".emblem.on")
+    .nth(ROOMS.length - 1)
+    .waitFor();
+  await page
+    .locator(".last-day path")
     .nth(SENSORS.length - 1)
     .waitFor();
+  await page.getByRole("list", { name: "Apps" }).waitFor();
+  await page.locator(".home img").nth(5).waitFor(LONG);
+  await page.getByRole("heading", { name: "All is well." }).waitFor();
   await scene.save(page, "house.png");
 }
 
@@ -68,26 +105,63 @@ async function measure(home: Machine, { series, unit, at }: Sensor): Promise<voi
   await home.put(`/readings/${series}`, JSON.stringify(reading));
 }
 
-/** Programs, a backup, and an automation that comes on at once. */
-async function furnish(home: Machine): Promise<void> {
-  await Promise.all(["counter", "thermostat"].map((guest) => home.deploy(guest)));
-  await home.run("actor", "spawn", "home/living", "thermostat");
-  await home.printed("key", "recovery", "--out", join(home.data, "../words.txt"));
-  await home.printed("backup", join(home.data, "../usb/"));
-  const rule = ["--series", DAMP.series, "--above", "65", "--release", "55"];
-  const on = 'op kv.put {"key": "/cellar/dehumidifier", "value": "on"}';
-  await home.run("automation", "set", "dry", ...rule, "--on", on);
+async function furnishRooms(home: Machine, broker: Mosquitto): Promise<void> {
+  const address = `mqtt://127.0.0.1:${broker.port}`;
+  const credential = { name: "broker", secret: LOGIN.password, receivers: [address] };
+  await home.call("action:credentials.store.v1", credential);
+  await home.call("action:mqtt.set.v1", { address, user: LOGIN.user, credential: "broker" });
+  for (const { room, sensor, title, on, off } of ROOMS) {
+    await home.call("action:title.set.v1", { kind: "series", id: sensor, title });
+    await recordSwitch(home, broker, on, "ON");
+    await recordSwitch(home, broker, off, "OFF");
+    for (const id of [sensor, `mqtt-in/${on}`, `mqtt-in/${off}`]) {
+      await home.call("action:title.set_room.v1", { id, room });
+    }
+  }
+  for (const sensor of SENSORS) await measure(home, sensor);
+  await home.put("/page/sensors", JSON.stringify(SENSORS.map(({ series }) => series)));
 }
 
-/** The latest changes, which the picture lists. */
-async function usePhone(home: Machine, photos: Buffer[]): Promise<void> {
-  const phone = await home.run<{ token: string }>("token", "new", "phone", "--role", "household");
-  const headers = { authorization: `Bearer ${phone.token}` };
+/** Repeats the report until the node has subscribed, because a retained one would be marked "Age unknown". */
+async function recordSwitch(
+  home: Machine,
+  broker: Mosquitto,
+  topic: string,
+  state: string,
+): Promise<void> {
+  const name = `${topic}/state`;
+  const command = { topic: `${topic}/set`, on: "ON", off: "OFF" };
+  await home.call("action:mqtt.add.v1", { name, topic, kind: "state", command });
+  await until(`a report of ${name}`, async () => {
+    await broker.publish(topic, state);
+    const device = (await home.call("query:switch.show.v1", {
+      name,
+    })) as Output<"query:switch.show.v1">;
+    return device.reported !== "unknown";
+  });
+}
+
+/** The tutorial's shopping list. */
+async function installApp(home: Machine): Promise<void> {
+  const component = await build(join(home.data, "../shopping"));
+  const manifest = join(home.data, "../shopping.toml");
+  writeFileSync(manifest, APP_MANIFEST);
+  await home.run("token", "new", "phone", "--role", "household");
+  await home.run(
+    "extension",
+    "install",
+    component,
+    "--manifest",
+    manifest,
+    "--grant",
+    "all",
+    "--yes",
+  );
+}
+
+async function addPhotos(home: Machine, photos: Buffer[]): Promise<void> {
   for (const [at, photo] of photos.entries()) {
-    const url = `${home.address}/v1/capsules/photos/hike-${at + 1}.jpg`;
-    const response = await fetch(url, { method: "PUT", headers, body: new Uint8Array(photo) });
-    if (!response.ok) throw new Error(`${url}: ${await response.text()}`);
+    const body = new Uint8Array(photo);
+    await home.fetch(`/v1/capsules/photos/hike-${at + 1}.jpg`, { method: "PUT", body });
   }
-  const note = { key: "/notes/shopping", value: "flour, light bulbs" };
-  await home.call("action:kv.put.v1", note, phone.token);
 }

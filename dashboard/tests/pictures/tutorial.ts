@@ -5,11 +5,9 @@ import { takenAt } from "../made-up/photos.ts";
 import { givePlugins } from "../support/board.ts";
 import { choose } from "../support/capsules.ts";
 import type { Machine } from "../support/node.ts";
-import type { Scene } from "./scene.ts";
+import { LONG, type Scene } from "./scene.ts";
 
 const WIDTH = 1366;
-/** A first start compiles the plugins. */
-const LONG = { timeout: 300_000 };
 
 export async function drawTutorial(scene: Scene): Promise<void> {
   const one = scene.machine("one", "--board", "simulated");
@@ -52,7 +50,6 @@ async function drawPhotos(scene: Scene, one: Machine): Promise<void> {
   await page.reload();
   await tiles.nth(photos.length - 1).waitFor();
   await page.getByText("guessed").waitFor({ state: "detached" });
-  await page.waitForFunction(() => [...document.images].every((image) => image.complete));
   await scene.save(page, "photos.png");
 }
 
@@ -60,13 +57,11 @@ async function drawAway(scene: Scene, one: Machine): Promise<void> {
   const two = scene.machine("two");
   await two.join(one);
   await scene.machine("three").join(one);
-  // One row of sensors leaves room for the machines.
-  const chosen = ["dht22/temperature", "dht22/humidity", "bmp280/pressure"];
-  await one.put("/page/sensors", JSON.stringify(chosen.map((series) => `one/${series}`)));
-  const page = await scene.desktop(two, WIDTH, 720);
+  const page = await scene.desktop(two, WIDTH, 904, "#/machines");
   await page.getByText("One of them may fail").waitFor(LONG);
   await one.kill();
   await page.getByText("one is offline").first().waitFor(LONG);
-  await page.getByRole("row", { name: /leads/ }).waitFor();
+  await page.getByText("Leads", { exact: true }).waitFor();
+  await page.getByText("degraded").waitFor(LONG);
   await scene.save(page, "away.png");
 }

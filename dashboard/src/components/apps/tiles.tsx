@@ -22,5 +22,11 @@ export function Tiles({ apps }: Output<"query:app.list.v1">) {
 /** Shows no error, because an older member lacks the operation. The Apps screen explains that. */
 export function HomeTiles() {
   const apps = useAnswer("query:app.list.v1").value?.apps ?? [];
-  return apps.length > 0 ? <Tiles apps={apps} /> : null;
+  if (apps.length === 0) return null;
+  return (
+    <section>
+      <h2>Apps</h2>
+      <Tiles apps={apps} />
+    </section>
+  );
 }

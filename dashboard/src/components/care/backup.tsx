@@ -1,7 +1,6 @@
 import { useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
 import { BACKUP_STATUS, type Backups } from "../../care.ts";
-import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
 import { capital, count, number, plain, size } from "../../words.ts";
 import { Allowed, OnlyLocal } from "../allowed.tsx";
@@ -19,17 +18,6 @@ const UNITS: [name: string, seconds: number][] = [
   ["minute", 60],
 ];
 
-/** The last good backup on the home page. */
-export function BackupLine() {
-  const { value } = useAnswer(BACKUP_STATUS);
-  if (value === null) return null;
-  return (
-    <p>
-      <a href={to.care}>Backup</a>: <Age last={value.last} />
-    </p>
-  );
-}
-
 export function Backup() {
   const { value, error } = useAnswer(BACKUP_STATUS);
   return (
@@ -40,7 +28,7 @@ export function Backup() {
         <div class="card">
           <p>
             <b>
-              <Age last={value.last} />
+              <BackupAge last={value.last} />
             </b>
           </p>
           {value.last && <Facts {...value.last} />}
@@ -53,7 +41,7 @@ export function Backup() {
   );
 }
 
-function Age({ last }: { last: Backups["last"] }) {
+export function BackupAge({ last }: { last: Backups["last"] }) {
   if (last == null) return <>No backup has been made yet.</>;
   if (last.is_on_data_disk) {
     return (

@@ -65,8 +65,8 @@ export function Invitations() {
       </div>
       <p class="more">
         The new machine gets all the data and a vote, and its commands have full access. With three
-        machines, the home page shows whether you can afford to lose one. A laptop gets no vote, so
-        it may sleep whenever it likes. Both need Linux; a Mac or Windows computer can use this page
+        machines, this screen shows whether you can afford to lose one. A laptop gets no vote, so it
+        may sleep whenever it likes. Both need Linux; a Mac or Windows computer can use this page
         without joining.
       </p>
     </>

@@ -26,8 +26,9 @@ export function viewing(family: Family): void {
     for (const name of ["a.jpg", "b.jpg", "more/c.jpg"])
       await family.put(`/photos/winter/${name}`, PHOTO);
     const page = await family.phoneOf("ann", t, "#/");
-    await page.getByText("No backup has been made yet.").waitFor();
-    assert.match(await textOf(page), /Photos.*Backup.*Entries in the log/s);
+    await page.getByText(/^\d warnings?$/).click();
+    await page.getByText("Tell an owner.").first().waitFor();
+    assert.doesNotMatch(await textOf(page), /First steps|althing backup|All is well/);
     await goTo(page, "#/files/photos/winter/");
     for (const early of [tile(page, "b.jpg"), page.getByRole("link", { name: "Trash" })]) {
       const box = await early.boundingBox();
@@ -143,14 +144,14 @@ export function viewing(family: Family): void {
   test("the owner's home page names no private file, by its new path or its old one", async (t) => {
     const from = "/slip/clinic.jpg";
     const to = "/home/ann/clinic.jpg";
-    await family.put("/slip/open.txt", "open");
+    await family.put("/slip/open.jpg", PHOTO);
     await family.put(from, PHOTO);
     await family.callAs("ann", "action:capsule.move.v1", { from, to });
     t.after(() => family.callAs("ann", "action:capsule.remove.v1", { path: to }));
     const page = await family.open(t, "#/");
-    await page.getByText("/slip/open.txt").waitFor();
-    assert.doesNotMatch(await textOf(page), /clinic/);
-    await page.getByRole("link", { name: "See the full log" }).click();
+    await page.locator(".home img").first().waitFor();
+    assert.doesNotMatch(await page.content(), /clinic/);
+    await goTo(page, "#/log");
     await page.getByText(`moved ${from} to ${to}`).waitFor();
   });
 

@@ -1,16 +1,13 @@
-// The machines of the house, each with a button that removes it. The node decides whether that is safe.
+// Removes a machine from the house. The node decides whether that is safe.
 
 import { useEffect, useState } from "preact/hooks";
 import { refreshAll, useAnswer } from "../../answer.ts";
 import { hasCause } from "../../api.ts";
-import { useCell } from "../../cell.ts";
-import { asError, house } from "../../live.ts";
+import { asError } from "../../live.ts";
 import { change } from "../../send.ts";
 import type { Machine } from "../../types.ts";
-import { plain } from "../../words.ts";
-import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
-import { sentence } from "../without.tsx";
+import { sentence } from "./without.tsx";
 
 type Step =
   | { is: "closed" | "asking" }
@@ -20,47 +17,29 @@ type Step =
 /** The effects of a machine's death that an orderly removal does not have. */
 const HANDED_OVER = ["writes", "files", "puts"];
 
-export function RemovableMachines() {
-  const machines = useCell(house)?.machines ?? [];
-  if (machines.length < 2) return null;
-  return (
-    <ul class="list padded" aria-label="Machines">
-      {machines.map((machine) => (
-        <Removable key={machine.id} machine={machine} />
-      ))}
-    </ul>
-  );
-}
-
-function Removable({ machine }: { machine: Machine }) {
+export function Removal({ machine }: { machine: Machine }) {
   const [step, setStep] = useRemoval(machine.id);
   const losesFiles = step.is === "refused" && hasCause(step.error, "would-lose-files");
+  if (machine.here) {
+    return <small class="removal">To remove it, open the page on another machine.</small>;
+  }
   return (
-    <li class="apart wraps">
-      <div>
-        <b>{plain(machine.name)}</b>
-        <small>
-          {plain(machine.says)}
-          {machine.here && "; to remove it, open the page on another machine"}
-        </small>
-        <div aria-live="polite">
-          {step.is === "asking" && <Consequences machine={machine} />}
-          {step.is === "removing" && !step.losesFiles && <Progress />}
-          {step.is === "refused" && (
-            <Failure sending={{ state: "failed", error: step.error, isBack: false }} />
-          )}
-        </div>
+    <div class="removal">
+      <div aria-live="polite">
+        {step.is === "asking" && <Consequences machine={machine} />}
+        {step.is === "removing" && !step.losesFiles && <Progress />}
+        {step.is === "refused" && (
+          <Failure sending={{ state: "failed", error: step.error, isBack: false }} />
+        )}
       </div>
-      {!machine.here && step.is !== "removing" && (
+      {step.is !== "removing" && (
         <div class="buttons">
-          <Allowed to="member_remove">
-            <button
-              type="button"
-              onClick={() => setStep({ is: step.is === "closed" ? "asking" : "closed" })}
-            >
-              {step.is === "closed" ? "Remove…" : "Keep it"}
-            </button>
-          </Allowed>
+          <button
+            type="button"
+            onClick={() => setStep({ is: step.is === "closed" ? "asking" : "closed" })}
+          >
+            {step.is === "closed" ? "Remove…" : "Keep it"}
+          </button>
           {step.is !== "closed" && (
             <button
               type="button"
@@ -72,7 +51,7 @@ function Removable({ machine }: { machine: Machine }) {
           )}
         </div>
       )}
-    </li>
+    </div>
   );
 }
 

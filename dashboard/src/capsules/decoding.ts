@@ -78,7 +78,7 @@ async function squareOf(source: ImageBitmapSource): Promise<string> {
   const { width, height } = bitmap;
   const side = Math.min(width, height);
   const small = Math.min(side, SIDE_PIXELS);
-  const canvas = new OffscreenCanvas(small, small);
+  const canvas = Object.assign(document.createElement("canvas"), { width: small, height: small });
   const pen = canvas.getContext("2d");
   if (pen !== null) {
     // JPEG has no transparency.
@@ -87,6 +87,5 @@ async function squareOf(source: ImageBitmapSource): Promise<string> {
     pen.drawImage(bitmap, (width - side) / 2, (height - side) / 2, side, side, 0, 0, small, small);
   }
   bitmap.close();
-  const type = "image/jpeg";
-  return dataAddress(await canvas.convertToBlob({ type, quality: 0.8 }), type);
+  return canvas.toDataURL("image/jpeg", 0.8);
 }

@@ -105,19 +105,3 @@ function inTheWay(taken: string[]): Error {
     `Nothing was moved, because ${named} would be replaced. Choose another folder, or rename first.`,
   );
 }
-
-/** Whether a move into a private folder may have left versions of its files where others can restore them. */
-export async function leavesVersions(folder: string, moved: string[]): Promise<boolean> {
-  const paths = new Set(moved);
-  let after: string | null = null;
-  do {
-    const page: Output<"query:trash.list.v1"> = await call("query:trash.list.v1", {
-      path: folder,
-      after,
-      limit: PAGE_ITEMS,
-    });
-    if (page.versions.some(({ path }) => paths.has(path))) return true;
-    after = page.next ?? null;
-  } while (after !== null);
-  return false;
-}

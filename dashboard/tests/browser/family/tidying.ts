@@ -167,7 +167,6 @@ export function tidying(family: Family): void {
     const page = await family.phoneOf("ann", t, "#/files/home/desk/");
     await typeNewPath(page, "/home/ann/desk");
     await press(page, "Move the folder");
-    await page.getByText("Earlier versions of these files stay open").waitFor();
     await page.getByText("The snapshot monday").waitFor();
     await page.getByRole("link", { name: "Open /home/ann/desk/" }).tap();
     await page.getByRole("link", { name: "diary" }).waitFor();

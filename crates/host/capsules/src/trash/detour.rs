@@ -97,26 +97,14 @@ impl Trash {
     /// Records the private path in the file's versions. If `change` comes back full, some may remain. Blocks.
     pub(super) fn hide_earlier(
         &self,
-        mut change: Change,
+        change: Change,
         view: &View,
         keys: &Keys,
         hiding: &Hiding,
     ) -> Result<Change> {
-        for position in self.unhidden(&hiding.ids)?.into_iter().filter(|it| *it < hiding.until) {
-            if change.is_full() {
-                break;
-            }
-            let Some(mut record) = record(view, keys, position)? else { continue };
-            let Some(origin) = &mut record.details.origin else { continue };
-            let fate = Some(Fate::MovedTo(hiding.path.clone()));
-            // The catalog may be behind, and the same writes would then fill every batch.
-            if origin.fate == fate {
-                continue;
-            }
-            origin.fate = fate;
-            change = change.and(position.rewrite(view, keys, &record)?);
-        }
-        Ok(change)
+        let mut positions = self.unhidden(&hiding.ids)?;
+        positions.retain(|position| *position < hiding.until);
+        hide_versions(change, view, keys, positions, &hiding.path, Reason::Moved)
     }
 
     /// The deleted versions of these capsules that name no private path yet.
@@ -135,4 +123,40 @@ impl Trash {
         });
         Ok(unhidden.map(|version| version.position).collect())
     }
+}
+
+/// Why a version is hidden.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Reason {
+    /// Its own content went to the private path.
+    Moved,
+    /// A later version went there.
+    Draft,
+}
+
+/// Records in the versions at `positions` that their file went to `path`, until `change` is full. Blocks.
+pub(super) fn hide_versions(
+    mut change: Change,
+    view: &View,
+    keys: &Keys,
+    positions: Vec<Position>,
+    path: &str,
+    reason: Reason,
+) -> Result<Change> {
+    for position in positions {
+        if change.is_full() {
+            break;
+        }
+        let Some(mut record) = record(view, keys, position)? else { continue };
+        let Some(origin) = &mut record.details.origin else { continue };
+        let fate = Some(Fate::MovedTo(path.to_owned()));
+        // The catalog may be behind, and the same writes would then fill every batch.
+        if origin.fate == fate || change.txn.writes.contains_key(&position.key()) {
+            continue;
+        }
+        origin.fate = fate;
+        origin.is_draft = reason == Reason::Draft;
+        change = change.and(position.rewrite(view, keys, &record)?);
+    }
+    Ok(change)
 }

@@ -17,6 +17,7 @@ type Cause =
   | "owners-only"
   | "private-folder"
   | "semantics-too-old"
+  | "unknown-field"
   | "unknown-operation"
   | "would-lose-files";
 
@@ -50,6 +51,11 @@ export function isKind(error: unknown, kind: string): boolean {
 
 export function isDenied(error: Error | null): error is Refusal {
   return isKind(error, "denied");
+}
+
+/** Whether the member is older than the page, which may have moved there from another. */
+export function needsUpgrade(error: unknown): boolean {
+  return hasCause(error, "unknown-operation") || hasCause(error, "unknown-field");
 }
 
 /** No node answered. */

@@ -6,6 +6,7 @@ import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
 import { Unreported } from "./components/capsules/report.tsx";
+import { useSentence } from "./components/home/verdict.tsx";
 import { lazy } from "./components/lazy.tsx";
 import { Moved } from "./components/moved.tsx";
 import { Navigation, TopBar } from "./components/navigation.tsx";
@@ -238,12 +239,12 @@ function Page({ here }: { here: Route }) {
 
 /** What a screen reader says without being asked: whether all is well, and whether the node answers. */
 function Spoken() {
-  const now = useCell(house);
+  const sentence = useSentence(useCell(house));
   const connection = useCell(link);
   const isAway = connection.state === "away" && connection.error instanceof Away;
   return (
     <p class="unseen" role="status">
-      {isAway ? "The node is not responding." : now?.sentence}
+      {isAway ? "The node is not responding." : sentence}
     </p>
   );
 }

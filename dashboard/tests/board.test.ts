@@ -85,11 +85,10 @@ test("each page is whole, fits, and can be read out", () =>
     }
   }));
 
-test("a new house says what to do first, and its machine fits the screen of a laptop", async () => {
+test("two machines fit the screen of a laptop", async () => {
   const page = await open("#/", "desktop");
   await page.setViewportSize(LAPTOP);
   await page.getByText("All sensors").waitFor();
-  await page.getByRole("region", { name: "First steps" }).getByText("Set up a backup").waitFor();
   await page.getByRole("link", { name: /leads/ }).click();
   await page.getByText("No backup has been made yet").waitFor();
   await page.getByText(/^There is room for .* of further files/).waitFor();

@@ -47,7 +47,9 @@ function put(path: string): Promise<Response> {
 
 test("a person gets a code for the address that a phone reaches", async () => {
   const page = await open(named, "#/");
-  await page.getByRole("link", { name: "Invite your family" }).click();
+  const steps = page.getByRole("region", { name: "First steps" });
+  await steps.getByText("Set up a backup").waitFor();
+  await steps.getByRole("link", { name: "Invite your family" }).click();
   await press(page, "Add a person");
   await page.getByLabel("Name").fill("Tante Jürgen");
   await page.getByLabel("Expires").selectOption("After a week");
@@ -148,7 +150,7 @@ test("a guest sees one folder, beside the owner's tab, until the link is taken b
   await guest.goto(link);
   await guest.getByRole("heading", { name: "*", exact: true }).waitFor();
   await guest.getByText("beach.txt").waitFor();
-  assert.doesNotMatch(await textOf(guest), /regret|other\.txt|Trash|Share|House|may not/);
+  assert.doesNotMatch(await textOf(guest), /regret|other\.txt|Trash|Share|Home|may not/);
   await guest.getByText("beach.txt").click();
   await guest.getByText("some words").waitFor();
   assert.doesNotMatch(await textOf(guest), /Remove|Rename|Where it is stored|may not/);

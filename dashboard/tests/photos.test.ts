@@ -7,6 +7,7 @@ import { textOf } from "./support/browser.ts";
 import { press } from "./support/capsules.ts";
 import { checkAccess } from "./support/checks.ts";
 import { Family } from "./support/family.ts";
+import { navigate } from "./support/navigation.ts";
 import { placeAt, tile } from "./support/photos.ts";
 
 const family = new Family();
@@ -85,4 +86,35 @@ test("a member learns what sharing and hiding need, and sees technical details o
   assert.doesNotMatch(await textOf(page), /aes-256|UUID/);
   await page.getByText("Technical details").tap();
   assert.match(await textOf(page), /aes-256/);
+});
+
+test("a hidden photo whose name is taken gets a number", async (t) => {
+  await family.put("/lake/twin.jpg", placeAt("2018:01:01 12:00:00"));
+  await family.put("/pond/twin.jpg", placeAt("2018:01:02 12:00:00"));
+  await family.callAs("ann", "action:capsule.move.v1", {
+    from: "/pond/twin.jpg",
+    to: "/photos/ann/hidden/twin.jpg",
+  });
+  const page = await family.phoneOf("ann", t, "#/files/lake/");
+  await tile(page, "twin.jpg").tap();
+  await press(page, "Hide");
+  await page.getByLabel("/photos/ann/hidden/").check();
+  for (const button of ["Hide it", "Done"]) await press(page, button);
+  assert.deepEqual(await family.tree("/photos/ann/hidden/"), [
+    "/photos/ann/hidden/twin-2.jpg",
+    "/photos/ann/hidden/twin.jpg",
+  ]);
+});
+
+test("at a member that cannot leave out private photos, Photos shows none", async (t) => {
+  const page = await family.phoneOf("ann", t, "#/");
+  const error = { kind: "invalid", cause: "unknown-field", message: "unknown field `only`" };
+  await page.route("**/v1/call", (route) =>
+    route.request().postDataJSON().input?.only
+      ? route.fulfill({ status: 400, json: { error } })
+      : route.continue(),
+  );
+  await navigate(page, "Photos");
+  await page.getByText("This machine needs an upgrade").waitFor();
+  assert.equal(await page.locator(".grid, [role=alert]").count(), 0);
 });

@@ -69,6 +69,8 @@ describe("a node behind a proxy", { skip }, () => {
     test(`${name} passes streams on at once`, async (t) => {
       await serve(t, proxy, proxy.documented);
       const page = await open(t);
+      await goTo(page, "#/log");
+      await page.getByText("Changes per minute").first().waitFor();
       const key = `/streams/${name}`;
       const from = (await node.run<{ modify: number }>("kv", "put", key, "1")).modify;
       await page.getByText(`put ${key}`).waitFor();

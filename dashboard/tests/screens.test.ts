@@ -85,6 +85,14 @@ test("an owner is offered everything, and each entry leads to its screen", async
   }
 });
 
+test("the first steps leave out what the house has", async (t) => {
+  const page = await openAs("owner", t);
+  const steps = page.getByRole("region", { name: "First steps" }).locator("b");
+  await page.locator(".switch-tile").waitFor();
+  await steps.filter({ hasText: "Connect your phone" }).waitFor();
+  assert.deepEqual(await steps.allTextContents(), ["Connect your phone", "Set up a backup"]);
+});
+
 test("a member is offered daily life, and no commands", async (t) => {
   const page = await openAs("member", t);
   assert.deepEqual(await offered(page), [

@@ -52,7 +52,7 @@ function kept(page: Page): Promise<string[]> {
 }
 
 async function scriptOf(page: Page): Promise<string> {
-  return (await page.locator("script").getAttribute("src")) ?? "";
+  return (await page.locator("script[type=module]").getAttribute("src")) ?? "";
 }
 
 /** Gives the main script another name, as a new build does. */

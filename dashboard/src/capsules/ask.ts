@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { type Answered, usePolled } from "../answer.ts";
-import { call, isDenied } from "../api.ts";
+import { call, isDenied, needsUpgrade } from "../api.ts";
 import type { Output } from "../operations.ts";
 import type { Health } from "./health.ts";
 
@@ -25,5 +25,5 @@ export function useFresh<T>(question: string, get: () => Promise<T>, everyMs: nu
     return null;
   };
   const { error } = usePolled(question, ask, { everyMs });
-  return isDenied(error) ? null : value;
+  return isDenied(error) || needsUpgrade(error) ? null : value;
 }

@@ -6,9 +6,11 @@ import { change } from "../send.ts";
 import type { Step } from "./batch.ts";
 import type { Choice } from "./choice.ts";
 import { PAGE_ITEMS } from "./listing.ts";
-import { folderOf } from "./path.ts";
+import { folderOf, marked } from "./path.ts";
 
 const NAMED_MAX = 5;
+/** Each numbered name that is tried costs a request. */
+const NUMBER_MAX = 100;
 
 type Check = Output<"query:vdfs.check_move.v1">;
 
@@ -48,6 +50,20 @@ export async function planMoves({ folder, files }: Choice, target: string): Prom
   return planFiles(files.map(({ path }) => moveInto(target, path)));
 }
 
+/** Moves the files of one photo into `target`. If a name is taken, all get the same number, and so stay a pair. */
+export async function planWithFreeName({ files = [] }: Choice, target: string): Promise<Plan> {
+  const moves = files.map(({ path }) => moveInto(target, path));
+  let plan = await planFiles(moves);
+  for (let number = 2; number <= NUMBER_MAX && takenIn(plan).length > 0; number += 1) {
+    plan = await planFiles(moves.map(({ path, to }) => ({ path, to: marked(to, String(number)) })));
+  }
+  return plan;
+}
+
+function takenIn({ checks }: Plan): string[] {
+  return checks.flatMap((check) => check.taken);
+}
+
 function moveInto(target: string, path: string): Move {
   return { path, to: target + path.slice(folderOf(path).length) };
 }
@@ -72,11 +88,11 @@ export function hides({ checks }: Plan): boolean {
 }
 
 /** What the node has found that stops the move, or that the person must agree to. */
-export function objectionTo({ checks }: Plan, target: string): Error | null {
-  const taken = checks.flatMap((check) => check.taken);
+export function objectionTo(plan: Plan, target: string): Error | null {
+  const taken = takenIn(plan);
   if (taken.length > 0) return inTheWay(taken);
-  const exposure = checks.find((check) => check.exposure)?.exposure ?? null;
-  const merges = checks.some((check) => check.merges);
+  const exposure = plan.checks.find((check) => check.exposure)?.exposure ?? null;
+  const merges = plan.checks.some((check) => check.merges);
   return exposure !== null || merges ? new NeedsConsent(target, exposure, merges) : null;
 }
 

@@ -1,4 +1,4 @@
-import { Away, isDenied, type Refusal } from "../api.ts";
+import { Away, isDenied, needsUpgrade, type Refusal } from "../api.ts";
 import { plain } from "../words.ts";
 import { Command } from "./command.tsx";
 
@@ -6,6 +6,7 @@ import { Command } from "./command.tsx";
 export function Problem({ error }: { error: Error | null }) {
   if (error === null || error instanceof Away) return null;
   if (isDenied(error)) return <Denied error={error} />;
+  if (needsUpgrade(error)) return <p class="soft">This machine needs an upgrade to show this.</p>;
   return (
     <p class="problem" role="alert">
       {plain(error.message)}

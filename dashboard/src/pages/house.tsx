@@ -4,7 +4,7 @@ import { HomeTiles } from "../components/apps/tiles.tsx";
 import { RecentPhotos } from "../components/capsules/recent-photos.tsx";
 import { Rooms } from "../components/devices/rooms.tsx";
 import { FirstSteps } from "../components/home/first-steps.tsx";
-import { Needs } from "../components/home/needs.tsx";
+import { Needs, Warnings } from "../components/home/needs.tsx";
 import { Verdict } from "../components/home/verdict.tsx";
 import { MachineStrip } from "../components/machines/strip.tsx";
 import { Samples } from "../components/samples.tsx";
@@ -18,7 +18,8 @@ export function HousePage() {
   return (
     <div class="home">
       <Verdict now={now} />
-      <Needs now={now} />
+      <Needs problems={now.needs} />
+      <Warnings now={now} />
       {!isObserver && <FirstSteps now={now} />}
       {!isObserver && <RecentPhotos />}
       <Rooms isObserver={isObserver} />

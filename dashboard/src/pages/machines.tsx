@@ -22,6 +22,10 @@ import "../style/people.css";
 /** The questions about storage go to all members. */
 const POLL_EVERY_MS = 5_000;
 
+/** The ids of problems that concern no machine, disk or backup. A kind that the page does not know is shown. */
+const UNRELATED =
+  /^(alarms?|automation|credential|dead-letters|device|extension|jobs|mail|mqtt|phone|s3|silent)\b/;
+
 export function MachinesPage() {
   const now = useCell(house);
   return (
@@ -30,7 +34,7 @@ export function MachinesPage() {
       {now && (
         <>
           <Lead now={now} />
-          <Needs now={now} />
+          <Needs problems={now.needs.filter(({ id }) => !UNRELATED.test(id))} />
           {now.reads == null ? <AtMember now={now} /> : <AtObserver now={now} />}
         </>
       )}

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import type { Browser } from "playwright-core";
 import { launch, visitor } from "../support/browser.ts";
+import { goTo } from "../support/capsules.ts";
 import { checkAccess, checkWidth } from "../support/checks.ts";
 import { Elsewhere } from "../support/elsewhere.ts";
 import { Machine } from "../support/node.ts";
@@ -44,6 +45,8 @@ export function phone(_: World): void {
       await page.getByRole("link", { name: "download the certificate" }).waitFor();
       await checkWidth(page, "the page with the certificate");
       await checkAccess(page, "the page with the certificate");
+      await goTo(page, "#/log");
+      await page.getByText("Changes per minute").first().waitFor();
       await node.put("/notes/hall", "the lamp is new");
       await page.getByText("/notes/hall").first().waitFor();
       await node.run("token", "revoke", "phone");

@@ -126,6 +126,14 @@ export class MadeUpNode {
           ],
           manages_node: true,
         };
+      case "query:password.list.v1":
+        return { passwords: [] };
+      case "query:token.list.v1":
+        return { tokens: [] };
+      case "query:grant.list.v1":
+        return { grants: [] };
+      case "query:role.list.v1":
+        return { members: [] };
       case "query:name.list.v1":
         return { names: [] };
       case "query:title.list.v1":

@@ -79,7 +79,9 @@ async function replacePage(context: BrowserContext, dir: string): Promise<void> 
     const { pathname, origin } = new URL(route.request().url());
     const file = join(dir, pathname === "/" ? "index.html" : pathname);
     if (!existsSync(file)) return route.continue();
-    const page = await route.fetch({ url: `${origin}/` });
+    // The test may have killed the node, or closed the page.
+    const page = await route.fetch({ url: `${origin}/` }).catch(() => null);
+    if (page === null) return route.abort();
     const policy = page.headers()["content-security-policy"];
     // Other servers of the tests keep their own pages.
     if (policy === undefined) return route.fulfill({ response: page });

@@ -1,7 +1,7 @@
 import { Images } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { isDenied } from "../../api.ts";
+import { isDenied, needsUpgrade } from "../../api.ts";
 import { Album, type Scope } from "../../capsules/album.ts";
 import type { Choice } from "../../capsules/choice.ts";
 import { CAPSULES_MAX } from "../../capsules/listing.ts";
@@ -39,7 +39,8 @@ export function Gallery({ scope, selection, advice, children }: Props) {
   useEffect(() => album.follow(), [album]);
   const { timeline, error } = useCell(album.shown);
   if (isDenied(error)) return <Problem error={error} />;
-  if (timeline === null) {
+  // An older member cannot say which of the loaded photos have been hidden since.
+  if (timeline === null || needsUpgrade(error)) {
     return (
       <>
         <div class="strip">{children}</div>

@@ -3,7 +3,7 @@ import { useAccess } from "../../access.ts";
 import { Album } from "../../capsules/album.ts";
 import { useBatch } from "../../capsules/batch.ts";
 import type { Choice } from "../../capsules/choice.ts";
-import { hides, objectionTo, planMoves, stepsOf } from "../../capsules/moves.ts";
+import { hides, objectionTo, planWithFreeName, stepsOf } from "../../capsules/moves.ts";
 import { HIDDEN, hidingPlaces } from "../../capsules/photo-folders.ts";
 import { to } from "../../route.ts";
 import { plain } from "../../words.ts";
@@ -20,7 +20,7 @@ export function HideForm({ choice, close }: { choice: Choice; close: () => void 
   const { progress } = batch;
   const target = (place ?? "") + HIDDEN;
   const prepare = async () => {
-    const plan = await planMoves(choice, target);
+    const plan = await planWithFreeName(choice, target);
     const objection = objectionTo(plan, target);
     if (objection !== null) throw objection;
     setShared(hides(plan));

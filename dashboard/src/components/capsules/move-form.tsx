@@ -137,7 +137,7 @@ export function Traces({ folder }: { folder: string }) {
 
 function InSnapshot({ folder }: { folder: string }) {
   const { value } = useAnswer("query:folder.snapshots.v1", { path: folder });
-  const [newest] = [...(value?.snapshots ?? [])].sort((one, other) => other.index - one.index);
+  const [newest] = value?.snapshots.toSorted((one, other) => other.index - one.index) ?? [];
   if (newest === undefined) return null;
   return (
     <p class="attention">

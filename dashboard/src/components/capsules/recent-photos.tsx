@@ -32,7 +32,7 @@ function Newest({ folder }: { folder: string }) {
   if (photos === null || (photos.length === 0 && !writes)) return null;
   return (
     <section class="recent-photos" aria-labelledby="recent-photos">
-      <div class="apart">
+      <div class="home-heading">
         <h2 id="recent-photos">Recent photos</h2>
         {photos.length > 0 && <a href={to.photos}>See all</a>}
       </div>

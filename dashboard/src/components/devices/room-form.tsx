@@ -1,5 +1,6 @@
 import { useId, useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
+import { needsUpgrade } from "../../api.ts";
 import { useSender } from "../../send.ts";
 import { useTitles } from "../../titles/store.ts";
 import { deviceOf, TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
@@ -45,7 +46,11 @@ export function RoomForm({ series }: { series: string }) {
       </button>
       <div aria-live="polite">
         {sending.state === "done" && <small>Saved.</small>}
-        <Failure sending={sending} />
+        {sending.state === "failed" && needsUpgrade(sending.error) ? (
+          <small>Not saved: this machine needs an upgrade to store rooms.</small>
+        ) : (
+          <Failure sending={sending} />
+        )}
       </div>
     </form>
   );

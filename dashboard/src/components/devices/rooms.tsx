@@ -1,7 +1,7 @@
 import { Plug } from "lucide-preact";
 import { SETTINGS, useAccess } from "../../access.ts";
 import { useAnswer, usePolled } from "../../answer.ts";
-import { call } from "../../api.ts";
+import { call, needsUpgrade } from "../../api.ts";
 import { useChosen } from "../../chosen.ts";
 import type { Device } from "../../devices.ts";
 import { useInputs } from "../../mqtt.ts";
@@ -25,7 +25,8 @@ export function Rooms({ isObserver }: { isObserver: boolean }) {
   const { readings } = useReadings();
   const chosen = useChosen(readings).series ?? [];
   if (value === null && error === null) return null;
-  const devices = value ?? [];
+  // An older member lists no switches, and their last known states would pass for current ones.
+  const devices = needsUpgrade(error) ? [] : (value ?? []);
   const sensors = chosen
     .filter((series) => !devices.some((device) => device.series === series))
     .flatMap((series) => readings?.find((reading) => reading.series === series) ?? []);
@@ -36,7 +37,7 @@ export function Rooms({ isObserver }: { isObserver: boolean }) {
         <h2>Rooms</h2>
         <a href={to.sensors}>All sensors</a>
       </div>
-      <Problem error={error} />
+      {!needsUpgrade(error) && <Problem error={error} />}
       <RoomGrid devices={devices} sensors={sensors} readings={readings} />
     </section>
   );
@@ -58,7 +59,9 @@ export function Switches() {
             : "Plugs, valves and lamps appear here once an owner has added them."}
         </Empty>
       )}
-      {value && <RoomGrid devices={value.devices} sensors={[]} readings={readings} />}
+      {value && !needsUpgrade(error) && (
+        <RoomGrid devices={value.devices} sensors={[]} readings={readings} />
+      )}
     </section>
   );
 }

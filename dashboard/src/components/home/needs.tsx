@@ -7,27 +7,23 @@ import { Command } from "../command.tsx";
 import { useMayRepair } from "./upkeep.ts";
 
 /** Everybody sees what is wrong. Only those who can fix it are told how. */
-export function Needs({ now }: { now: House }) {
+export function Needs({ problems }: { problems: HouseProblem[] }) {
+  if (problems.length === 0) return null;
   return (
-    <>
-      {now.needs.length > 0 && (
-        <ul class="needs" aria-label="Problems">
-          {now.needs.map((problem) => (
-            <li key={problem.id}>
-              <b>{plain(problem.title)}</b>
-              <span>{plain(onThisClock(problem.reason, problem.since_us))}</span>
-              <Remedy problem={problem} />
-            </li>
-          ))}
-        </ul>
-      )}
-      <Warnings now={now} />
-    </>
+    <ul class="needs" aria-label="Problems">
+      {problems.map((problem) => (
+        <li key={problem.id}>
+          <b>{plain(problem.title)}</b>
+          <span>{plain(onThisClock(problem.reason, problem.since_us))}</span>
+          <Remedy problem={problem} />
+        </li>
+      ))}
+    </ul>
   );
 }
 
 /** The doctor's findings that have broken nothing yet. */
-function Warnings({ now: { warnings = [] } }: { now: House }) {
+export function Warnings({ now: { warnings = [] } }: { now: House }) {
   const mayRepair = useMayRepair();
   if (warnings.length === 0) return null;
   return (

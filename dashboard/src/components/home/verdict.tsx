@@ -10,21 +10,24 @@ import { useMayRepair } from "./upkeep.ts";
 /** Answers "is anything wrong?". */
 export function Verdict({ now }: { now: House | null }) {
   const isAway = useCell(link).state === "away";
-  const mayRepair = useMayRepair();
+  const sentence = useSentence(now);
   if (now === null) return isAway ? <NoStatus /> : <Title tab="Home">Loading…</Title>;
   const { name, needs } = now;
   const tab = needs.length > 0 ? `(${needs.length}) ${plain(name)}` : plain(name);
-  // The node's sentence about problems addresses an owner.
-  const sentence =
-    mayRepair || needs.length === 0
-      ? now.sentence
-      : `${count(needs.length, "thing needs", "things need")} attention.`;
   return (
     <>
       {isAway ? <NoStatus /> : <Title tab={tab}>{sentence}</Title>}
-      <Lead now={{ ...now, sentence }} />
+      <Lead now={now} />
     </>
   );
+}
+
+/** The verdict in words for this viewer. The node's sentence about problems addresses an owner. */
+export function useSentence(now: House | null): string {
+  const mayRepair = useMayRepair();
+  if (now === null) return "";
+  if (mayRepair || now.needs.length === 0) return now.sentence;
+  return `${count(now.needs.length, "thing needs", "things need")} attention.`;
 }
 
 /** The heading while the current status of the house is unknown. */
@@ -38,6 +41,7 @@ function NoStatus() {
 /** The status of the house, or its last known status while the node is offline. */
 export function Lead({ now }: { now: House }) {
   const connection = useCell(link);
+  const sentence = useSentence(now);
   if (connection.state !== "away") return <p class="lead">{plain(now.rest)}</p>;
   return (
     <p class="lead">
@@ -47,7 +51,7 @@ export function Lead({ now }: { now: House }) {
           , from <Time ms={connection.since} />
         </>
       )}
-      : {now.sentence} {plain(now.rest)}
+      : {sentence} {plain(now.rest)}
     </p>
   );
 }

@@ -67,6 +67,7 @@ export function receipts(office: Office): void {
     await shows(page, "Files", /^1 file/);
     await page.getByLabel("Files", { exact: true }).getByRole("link", { name: ODD_SHOWN }).click();
     await page.getByRole("link", { name: `/receipts/${ODD_SHOWN}.pdf` }).click();
+    await page.getByText("Technical details").click();
     await page.getByText("receipts_correction").waitFor();
     await page.locator("summary", { hasText: /ocr\.txt.*by the extension receipts/ }).click();
     await shows(page, "ocr.txt", "TOTAL 3.00 EUR");

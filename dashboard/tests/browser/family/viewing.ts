@@ -26,9 +26,7 @@ export function viewing(family: Family): void {
     for (const name of ["a.jpg", "b.jpg", "more/c.jpg"])
       await family.put(`/photos/winter/${name}`, PHOTO);
     const page = await family.phoneOf("ann", t, "#/");
-    await page.getByText(/^\d warnings?$/).click();
-    await page.getByText("Tell an owner.").first().waitFor();
-    assert.doesNotMatch(await textOf(page), /First steps|althing backup|All is well/);
+    await page.getByRole("heading", { name: "Machines" }).waitFor();
     await goTo(page, "#/files/photos/winter/");
     for (const early of [tile(page, "b.jpg"), page.getByRole("link", { name: "Trash" })]) {
       const box = await early.boundingBox();
@@ -45,6 +43,13 @@ export function viewing(family: Family): void {
     }
     await page.goBack();
     await page.getByRole("heading", { name: "Machines" }).waitFor();
+  });
+
+  test("a member sees the warnings, but not what only an owner can do", async (t) => {
+    const page = await family.phoneOf("ben", t, "#/");
+    await page.getByText(/^\d warnings?$/).click();
+    await page.getByText("Tell an owner.").first().waitFor();
+    assert.doesNotMatch(await textOf(page), /First steps|althing backup|All is well/);
   });
 
   test("a video seeks, and gets a new address when its own has run out", async (t) => {

@@ -6,6 +6,7 @@ import { check } from "./moving/move.ts";
 import { server } from "./moving/server.ts";
 import type { Input, Operation, OperationWithOptionalInput, Output } from "./operations.ts";
 import { signOut, token } from "./session.ts";
+import { firstOf } from "./signals.ts";
 
 /** How old an answer may be. Pages read what this node has: that works without a leader, too. */
 export type Freshness = "local" | "linearizable";
@@ -16,6 +17,7 @@ type Cause =
   | "owners-only"
   | "private-folder"
   | "semantics-too-old"
+  | "unknown-field"
   | "unknown-operation"
   | "would-lose-files";
 
@@ -49,6 +51,11 @@ export function isKind(error: unknown, kind: string): boolean {
 
 export function isDenied(error: Error | null): error is Refusal {
   return isKind(error, "denied");
+}
+
+/** Whether the member is older than the page, which may have moved there from another. */
+export function needsUpgrade(error: unknown): boolean {
+  return hasCause(error, "unknown-operation") || hasCause(error, "unknown-field");
 }
 
 /** No node answered. */
@@ -101,7 +108,7 @@ export async function atAnyMember<T>(read: () => Promise<T>): Promise<T> {
 export async function request(path: string, options: RequestInit): Promise<Response> {
   const used = token.value;
   const at = server.value;
-  const signal = options.signal ? AbortSignal.any([options.signal, at.left]) : at.left;
+  const signal = options.signal ? firstOf(options.signal, at.left) : at.left;
   const headers = { ...options.headers, authorization: `Bearer ${used}` };
   let response: Response;
   try {

@@ -69,6 +69,8 @@ describe("a node behind a proxy", { skip }, () => {
     test(`${name} passes streams on at once`, async (t) => {
       await serve(t, proxy, proxy.documented);
       const page = await open(t);
+      await goTo(page, "#/log");
+      await page.getByText("Changes per minute").first().waitFor();
       const key = `/streams/${name}`;
       const from = (await node.run<{ modify: number }>("kv", "put", key, "1")).modify;
       await page.getByText(`put ${key}`).waitFor();
@@ -82,7 +84,7 @@ describe("a node behind a proxy", { skip }, () => {
       await serve(t, proxy, proxy.documented);
       const page = await open(t);
       await goTo(page, `#/files/${name}/`);
-      await page.getByText("This folder is empty.").waitFor();
+      await page.getByText("This folder is empty").waitFor();
       await node.kill();
       try {
         await choose(page, [["film", FILM]]);
@@ -124,6 +126,8 @@ describe("a node behind a proxy", { skip }, () => {
       "proxy_ignore_headers X-Accel-Buffering; proxy_buffer_size 64k; proxy_buffers 8 64k;";
     await serve(t, nginx, buffering + nginx.minimal(`https://${nas.address}:3000`));
     const page = await open(t);
+    await goTo(page, "#/log");
+    await page.locator(".rows li").first().waitFor();
     await node.run("kv", "put", "/polled", "1");
     await page.getByText("put /polled").waitFor();
     await goTo(page, "#/receipts");

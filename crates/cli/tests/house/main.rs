@@ -14,6 +14,7 @@ mod mayhem;
 mod neighbours;
 mod plug;
 mod prometheus;
+mod recovery;
 mod spokes;
 mod voters;
 

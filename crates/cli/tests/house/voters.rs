@@ -40,12 +40,15 @@ fn measured_us(hub: &User, name: &str) -> Option<u64> {
 #[test]
 fn hub_shows_all_sensors_and_survives_losing_the_preferred_leader() {
     let (first, _first_node) = voter(NAMES[0], None);
+    until("the founder runs its sensor", || measured_us(&first, NAMES[0]));
     let (_pi4, pi4_node) = voter(NAMES[1], Some(&first));
     let _third = voter(NAMES[2], Some(&first));
     let house = |machine: &User| machine.json(&["status"])["house"].clone();
     until("three vote", || (first.json(&["status"])["voters"] == 3).then_some(()));
     first.says(&["promote", "2", "--priority", "200"]);
     until("the Pi 4 leads", || (first.json(&["status"])["leader"] == 2).then_some(()));
+    // The founder recorded its duties when the second machine joined.
+    assert!(first.says(&["kv", "get", "/.althing/nodes/duties/1"]).contains("sensors/1"));
 
     let hub = User::new();
     hub.write("hub.toml", "[cluster]\nrole = \"hub\"\nhub_url = \"\"\nnode_id = \"revpi-hub\"\n");

@@ -47,7 +47,10 @@ pub(crate) async fn settle(automations: &Automations) -> Result<()> {
         }
     }
     for (name, automation) in &rules {
-        if automation.switches.is_empty() {
+        // A raw message may command a device too.
+        let publishes_once = wiring.is_one_off(automation)
+            && automation.rule.actions_for(true).iter().any(|action| action.is_message());
+        if automation.switches.is_empty() && !publishes_once {
             continue;
         }
         let key = format!("{}{name}", stored::PREFIX);
@@ -86,10 +89,10 @@ impl Automation {
     fn drop_queued_commands(&mut self, wiring: &Wiring) {
         let Some(pending) = self.state.pending_switch() else { return };
         for (place, action) in self.rule.actions_for(pending.turns_on).into_iter().enumerate() {
-            let is_risky = self
+            let is_safe = self
                 .switching(action)
-                .is_some_and(|it| wiring.safe_position(it.switch) != Some(it.position));
-            if is_risky {
+                .is_some_and(|it| wiring.safe_position(it.switch) == Some(it.position));
+            if action.is_message() && !is_safe {
                 self.state.done.insert(place);
             }
         }

@@ -1,6 +1,7 @@
 //! Tests weekdays, solar times, multi-series triggers and fail-safe behaviour.
 
 use super::deciding::{OFF, ON, dry, plays, second, step};
+use crate::automation::Switch;
 use crate::decision::{LastActions, Situation};
 use crate::device::{Device, Ground, Position, SafeState};
 use crate::evidence::{Sample, Samples};
@@ -108,6 +109,21 @@ fn any_of_needs_one_series_and_all_of_needs_each() {
                 "{values:?}"
             );
         }
+    }
+}
+
+#[test]
+fn recovery_drops_a_queued_raw_message_but_no_other_action() {
+    for (operation, is_dropped) in
+        [("action:mqtt.publish.v1", true), ("action:alarm.notify.v1", false)]
+    {
+        let when = json!({"kind": "change", "series": "a/b/c"});
+        let on = json!({"operation": operation, "input": {}});
+        let mut automation = dry(json!({"when": when, "on": on, "off": null}));
+        automation.state.last_switch = Some(Switch { at_ms: 1, turns_on: true, round: 0 });
+        automation.state.is_pending = true;
+        automation.recover(&Wiring::default(), 2);
+        assert_eq!(automation.state.done.contains(&0), is_dropped, "{operation}");
     }
 }
 

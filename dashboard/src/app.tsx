@@ -62,6 +62,7 @@ const Automations = lazy(() => import("./pages/automations.tsx").then((it) => it
 
 const SearchPage = lazy(() => import("./pages/search.tsx").then((it) => it.SearchPage));
 const ConnectPage = lazy(() => import("./pages/connect.tsx").then((it) => it.ConnectPage));
+const LinksPage = lazy(() => import("./pages/links.tsx").then((it) => it.LinksPage));
 const PeoplePage = lazy(() => import("./pages/people.tsx").then((it) => it.PeoplePage));
 
 /** These screens fill the width of the window. */
@@ -216,6 +217,8 @@ function Page({ here }: { here: Route }) {
       return <ExtensionPage name={here.name} />;
     case "accounts":
       return <AccountsPage />;
+    case "links":
+      return <LinksPage />;
     case "people":
       return <PeoplePage />;
     case "connect":

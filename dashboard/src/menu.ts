@@ -41,6 +41,7 @@ const SECTIONS = {
   capsule: "Files",
   search: "Files",
   trash: "Files",
+  links: "Files",
   policies: "Files",
   store: "Files",
   datasets: "Files",
@@ -132,9 +133,10 @@ export function tabsAt(here: Route, access: Access): Tab[] {
 
 function fileTabs(access: Access): Place[] {
   if (access.home === null) return [];
-  const files = { name: "Files", href: to.capsule(access.home) };
-  const receipts = { name: "Receipts", href: to.receipts };
-  return access.may("list", "/receipts/") ? [files, receipts] : [files];
+  const tabs = [{ name: "Files", href: to.capsule(access.home) }];
+  if (access.may("list", "/receipts/")) tabs.push({ name: "Receipts", href: to.receipts });
+  if (access.may("status")) tabs.push({ name: "Shared links", href: to.links });
+  return tabs;
 }
 
 function deviceTabs(access: Access): Place[] {

@@ -20,7 +20,7 @@ export type Route =
   | { page: "capsule" | "receipt" | "trash" | "timeline"; path: string }
   | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
   | { page: "search"; text: string }
-  | { page: "people" | "apps" | "connect" | "photos" | "machines" }
+  | { page: "people" | "links" | "apps" | "connect" | "photos" | "machines" }
   | { page: "open-app"; visit: AppVisit }
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
@@ -52,6 +52,7 @@ export const to = {
   accounts: "#/accounts",
   care: "#/care",
   people: "#/people",
+  links: "#/links",
   connect: "#/connect",
   apps: "#/apps",
   openApp: (name: string) => `#/apps/${encodeURIComponent(name)}/open`,
@@ -138,7 +139,7 @@ export function parse(hash: string): Route {
   if (page === "search" && name !== "") return { page, text: name };
   if (page === "trash") return { page, path: `/${name}` };
   if (page === "timeline") return { page, path: `/${name}`.replace(/\/?$/, "/") };
-  if ((page === "people" || page === "connect") && name === "") return { page };
+  if ((page === "people" || page === "links" || page === "connect") && name === "") return { page };
   if ((page === "photos" || page === "machines") && name === "") return { page };
   if (page === "apps") return inApps(rest.join("/"));
   if (page === "jobs") return inJobs(name);

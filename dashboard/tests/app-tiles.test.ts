@@ -48,6 +48,14 @@ test("a tile shows markup as text, opens with one tap, and Back returns", async 
   await tile.waitFor();
 });
 
+test("an owner reads the node's advice on an app's address", async (t) => {
+  const advice = "shop-attic.lan needs its own entry";
+  const apps = [{ name: "shop", title: "Shop", description: "", advice }];
+  const page = await open(t, { [LIST]: { output: { apps } } });
+  await goTo(page, "#/apps");
+  await page.getByText(advice).waitFor();
+});
+
 test("the way to an app survives signing in, by the form or by a link", async (t) => {
   const link = await world.node.page();
   const paste = async (page: Page) => {

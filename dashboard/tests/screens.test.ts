@@ -113,6 +113,21 @@ test("a member is offered daily life, and no commands", async (t) => {
   assert.equal(await page.locator(".command").count(), 0);
 });
 
+test("a member learns who can allow switching, and is spared the upkeep", async (t) => {
+  const page = await openAs("member", t);
+  await show(page, SCREENS.devices, "member");
+  await page.locator(".switch-tile > button").click();
+  await page.locator(".switch-tile").getByText("How to allow it").click();
+  await page.getByText("sys/mqtt.publish --prefix 'lamp/state/set'").waitFor();
+  await checkWidth(page, "a tile without its buttons");
+  assert.equal(await page.getByRole("region", { name: "MQTT" }).count(), 0);
+  await show(page, SCREENS.store, "member");
+  assert.equal(await page.getByRole("heading", { name: "Care" }).count(), 0);
+  await show(page, SCREENS.folder, "member");
+  await page.getByRole("link", { name: "Storage" }).waitFor();
+  assert.equal(await page.getByRole("link", { name: "Datasets" }).count(), 0);
+});
+
 test("a guest sees the folder without a menu, and finds back to it", async (t) => {
   const grants = ["--role", "guest", "--prefix", "/photos/france"];
   const { token } = await house.node.run<{ token: string }>("token", "new", "aunt", ...grants);

@@ -2181,6 +2181,8 @@ export interface components {
         };
         /** @description An extension that answers web requests. */
         AppListed: {
+            /** @description What makes the address work, if no member answers for its host. */
+            advice?: string | null;
             /** @description The description in its manifest. */
             description: string;
             /** @description Whether an owner has disabled it, so that it turns visitors away. */
@@ -6832,6 +6834,8 @@ export interface components {
         };
         /** @description What to enter on the device. */
         PasswordCreated: {
+            /** @description How to get an address that survives a failure, if this one depends on a single member. */
+            advice?: string | null;
             /** @description A phone's camera folder, without a slash at the end. */
             folder?: string | null;
             /** @description Whether the camera folder is private. */

@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { useAccess } from "../access.ts";
 import { isDenied } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { house } from "../live.ts";
@@ -9,6 +10,7 @@ import { useTitles } from "../titles/store.ts";
 import { plain } from "../words.ts";
 import { Allowed } from "./allowed.tsx";
 import { Command } from "./command.tsx";
+import { useMayRepair } from "./home/upkeep.ts";
 import { Announced } from "./mqtt/announced.tsx";
 import { BrokerForm } from "./mqtt/broker-form.tsx";
 import { TopicForm } from "./mqtt/topic-form.tsx";
@@ -18,14 +20,29 @@ import { Time } from "./time.tsx";
 /** The MQTT broker of the house, and the state of the connection. */
 export function Broker() {
   const { value, error } = useMqtt();
+  const mayRepair = useMayRepair();
+  const access = useAccess();
+  const maySetUp = ["broker", "inputs"].some((key) => access.may("put", `/.althing/mqtt/${key}`));
   // A token for the devices of one machine need not know that a broker exists.
   if (value === null && (error === null || isDenied(error))) return null;
+  if (!mayRepair && !maySetUp) return value && <Absence state={value.state} />;
   return (
     <section aria-labelledby="broker">
       <h2 id="broker">MQTT</h2>
       <Problem error={error} />
       {value && (value.state === "off" ? <Off /> : <Connection value={value} />)}
     </section>
+  );
+}
+
+/** Those who cannot change the broker only need to know why devices are missing or silent. */
+function Absence({ state }: Pick<Mqtt, "state">) {
+  if (state === "connected") return null;
+  return (
+    <p class="empty">
+      <b>No broker is connected.</b> Plugs and lamps need one. Ask an owner to{" "}
+      {state === "off" ? "set it up" : "check the connection"}.
+    </p>
   );
 }
 

@@ -8,6 +8,8 @@ import { Command } from "../components/command.tsx";
 import { Empty } from "../components/empty.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
+import type { Output } from "../operations.ts";
+import { plain } from "../words.ts";
 
 export function AppsPage() {
   const { value, error } = useAnswer("query:app.list.v1");
@@ -21,9 +23,26 @@ export function AppsPage() {
         <>
           <Problem error={error} />
           {value && (value.apps.length > 0 ? <Tiles apps={value.apps} /> : <NoApps />)}
+          {value && <Advice apps={value.apps} />}
         </>
       )}
     </>
+  );
+}
+
+/** Tells owners how to make the addresses of apps work. */
+function Advice({ apps }: Output<"query:app.list.v1">) {
+  return (
+    <Allowed to="put" at={SETTINGS}>
+      {apps.map(
+        ({ name, title, advice }) =>
+          advice && (
+            <p key={name} class="soft app-advice">
+              <b>{plain(title)}:</b> {plain(advice)}
+            </p>
+          ),
+      )}
+    </Allowed>
   );
 }
 

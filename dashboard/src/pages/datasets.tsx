@@ -23,12 +23,12 @@ export function DatasetsPage() {
       {!isKind(mount.error, "not-found") && (mount.value ?? mount.error) !== null && (
         <Pages<Volume> method="datasets" args={{}} none={<None />}>
           {(datasets) => (
-            <ul class="list files">
+            <ul class="list files datasets">
               {datasets.map((dataset) => (
                 <li key={dataset.name}>
                   <a href={to.dataset(dataset.name)}>
+                    <Layers aria-hidden="true" size={20} />
                     <b>{plain(dataset.name)}</b>
-                    <span />
                     <span class="soft">{contentsOf(dataset)}</span>
                   </a>
                 </li>

@@ -7,6 +7,7 @@ import { isMedia } from "../capsules/kinds.ts";
 import { nameIn } from "../capsules/path.ts";
 import { inboxOf } from "../capsules/photo-folders.ts";
 import { useSelection } from "../capsules/selection.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { CameraOffer } from "../components/capsules/camera-offer.tsx";
 import { FileList } from "../components/capsules/file-list.tsx";
 import { Folders } from "../components/capsules/folders.tsx";
@@ -156,7 +157,9 @@ function Keeping() {
     <p class="soft">
       <a href={to.policies}>Policies</a> control how files are stored and transformed.{" "}
       <a href={to.store}>Storage</a> shows whether they are intact.{" "}
-      <a href={to.datasets}>Datasets</a> are folders with snapshots.
+      <Allowed to="zfs/datasets">
+        <a href={to.datasets}>Datasets</a> are folders with snapshots.
+      </Allowed>
     </p>
   );
 }

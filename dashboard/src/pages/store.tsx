@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { useAccess } from "../access.ts";
 import { useHealth, useStore } from "../capsules/ask.ts";
 import { summaryOf } from "../capsules/health.ts";
 import { copyOf } from "../capsules/store.ts";
@@ -20,6 +21,8 @@ const POLL_EVERY_MS = 3_000;
 export function StorePage() {
   const { value, error } = useStore(POLL_EVERY_MS);
   const health = useHealth(POLL_EVERY_MS);
+  const access = useAccess();
+  const mayCare = access.maySomewhere("verify") || access.maySomewhere("gc");
   return (
     <Frame title="Where files are stored">
       <Problem error={error ?? health.error} />
@@ -48,7 +51,7 @@ export function StorePage() {
           </p>
         </>
       )}
-      <h2>Care</h2>
+      {mayCare && <h2>Care</h2>}
       <Allowed to="verify">
         <Care operation="action:capsule.verify.v1" label="Verify the copies">
           Each machine reads its copies and shards, and rebuilds damaged ones from other machines.

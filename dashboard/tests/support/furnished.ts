@@ -32,6 +32,7 @@ export const SCREENS: Record<Route["page"], Screen> = {
   capsule: { hash: "#/files/notes/list.txt", heading: "list.txt", words: "light bulbs" },
   search: { hash: "#/search/paris", heading: "Search: paris", words: "paris.jpg" },
   trash: { hash: "#/trash/notes/", heading: "Trash", words: "list.txt" },
+  links: { hash: "#/links", heading: "Shared links", words: "No shared links" },
   policies: { hash: "#/policies", heading: "Policies", words: "None yet." },
   store: { hash: "#/store", heading: "Where files are stored", words: "kitchen" },
   datasets: { hash: "#/datasets", heading: "Datasets", words: "letters", refusal },

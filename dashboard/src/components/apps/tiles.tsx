@@ -1,18 +1,19 @@
+import { AppWindow } from "lucide-preact";
 import { useAnswer } from "../../answer.ts";
 import type { Output } from "../../operations.ts";
 import { to } from "../../route.ts";
 import { plain } from "../../words.ts";
+import { EmblemLink } from "../emblem-link.tsx";
 
 export function Tiles({ apps }: Output<"query:app.list.v1">) {
   return (
     <ul class="app-tiles" aria-label="Apps">
       {apps.map(({ name, title, description, is_disabled }) => (
         <li key={name}>
-          <a href={to.openApp(name)}>
-            <b>{plain(title)}</b>
+          <EmblemLink icon={AppWindow} href={to.openApp(name)} title={plain(title)}>
             {is_disabled && <small class="attention">Disabled by an owner</small>}
             {description !== "" && <small>{plain(description)}</small>}
-          </a>
+          </EmblemLink>
         </li>
       ))}
     </ul>

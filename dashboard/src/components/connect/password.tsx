@@ -22,6 +22,8 @@ export function NewPassword({ created, close }: Props) {
   // The node does not know the address of a proxy in front of it.
   const origin = usePhoneOrigin();
   const url = new URL(new URL(created.url).pathname, origin ?? created.url);
+  // The advice is about the node's address, which may not be the one shown.
+  const advice = url.origin === new URL(created.url).origin ? created.advice : null;
   return (
     <section ref={card} class="card secret" tabIndex={-1} aria-label="The new password">
       <p>
@@ -49,6 +51,7 @@ export function NewPassword({ created, close }: Props) {
         <Setting name="Password" value={created.password} />
       </dl>
       {origin === null && <small>This address works only on the node's own machine.</small>}
+      {advice && <p class="soft">{plain(advice)}</p>}
       {kind === "phone" && (
         <details>
           <summary>If the app asks for the address in parts</summary>

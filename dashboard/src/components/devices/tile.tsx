@@ -10,6 +10,7 @@ import { plain } from "../../words.ts";
 import { isOld, State } from "../sensor.tsx";
 import { SwitchButtons } from "../switch.tsx";
 import { Hold } from "./hold.tsx";
+import { NotAllowed } from "./not-allowed.tsx";
 import { Reported } from "./reported.tsx";
 
 interface Props {
@@ -46,8 +47,10 @@ export function SwitchTile({ device, title, reading }: Props) {
         </small>
       </button>
       {/* Texts come and go, so they stand below the buttons, which must not move. */}
-      {maySwitch(access, command) && (
+      {maySwitch(access, command) ? (
         <SwitchButtons series={series} command={command} reading={reading} isFolded={!isOpen} />
+      ) : (
+        isOpen && <NotAllowed topic={command.topic} />
       )}
       {desired !== null && desired !== reported && (
         <p class="attention">Should be {desired}, but has not confirmed it.</p>

@@ -4,6 +4,7 @@ import { useAnswer } from "../../answer.ts";
 import { useHolders } from "../../people.ts";
 import { to } from "../../route.ts";
 import type { House } from "../../types.ts";
+import { EmblemLink } from "../emblem-link.tsx";
 
 /** For the owner of a new house. A house is new until it has a backup or a second machine. */
 export function FirstSteps({ now }: { now: House }) {
@@ -65,16 +66,12 @@ interface StepProps {
   why: string;
 }
 
-function Step({ icon: Icon, href, title, why }: StepProps) {
+function Step({ icon, href, title, why }: StepProps) {
   return (
     <li>
-      <a class="emblem-row" href={href}>
-        <span class="emblem lit">
-          <Icon aria-hidden="true" size={20} />
-        </span>
-        <b>{title}</b>
+      <EmblemLink icon={icon} href={href} title={title}>
         <small>{why}</small>
-      </a>
+      </EmblemLink>
     </li>
   );
 }

@@ -2,7 +2,7 @@ import { Away } from "../../api.ts";
 import { useCell } from "../../cell.ts";
 import { link } from "../../live.ts";
 import type { House } from "../../types.ts";
-import { count, plain } from "../../words.ts";
+import { number, plain } from "../../words.ts";
 import { Time } from "../time.tsx";
 import { Title } from "../title.tsx";
 import { useMayRepair } from "./upkeep.ts";
@@ -27,7 +27,8 @@ export function useSentence(now: House | null): string {
   const mayRepair = useMayRepair();
   if (now === null) return "";
   if (mayRepair || now.needs.length === 0) return now.sentence;
-  return `${count(now.needs.length, "thing needs", "things need")} attention.`;
+  if (now.needs.length === 1) return "One thing needs attention.";
+  return `${number(now.needs.length)} things need attention.`;
 }
 
 /** The heading while the current status of the house is unknown. */

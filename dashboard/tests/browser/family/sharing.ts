@@ -4,6 +4,7 @@ import type { Page } from "playwright-core";
 import { textOf } from "../../support/browser.ts";
 import { choose, goTo, press } from "../../support/capsules.ts";
 import type { Family } from "../../support/family.ts";
+import { navigate } from "../../support/navigation.ts";
 import { checkPage } from "../../support/office.ts";
 import {
   closeViewer,
@@ -136,6 +137,11 @@ export function sharing(family: Family): void {
     await family.put("/bens/image.jpg", placeAt("2020:01:03 12:00:00"));
     const guest = await family.follow(t, link);
     assert.deepEqual([...(await unzipped(guest, "Download all")).keys()], ["best.jpg"]);
+
+    await goTo(ben, "#/");
+    await navigate(ben, "Files", "Shared links");
+    await ben.getByText("Can view /bens/album/best.jpg").waitFor();
+    assert.equal(await ben.locator(".denied").count(), 0);
 
     await goTo(ann, "#/files/bens/");
     await ann.getByText(/Shared by a link: .*album\/best\.jpg/).waitFor();

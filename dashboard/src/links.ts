@@ -1,6 +1,8 @@
 // Shared links, in words.
 
-import { type Answered, useAnswer } from "./answer.ts";
+import { useAccess } from "./access.ts";
+import { type Answered, useAnswer, usePolled } from "./answer.ts";
+import { call } from "./api.ts";
 import type { Schemas } from "./operations.ts";
 import { count } from "./words.ts";
 
@@ -9,6 +11,20 @@ export type SharedLink = Schemas["SharedLink"];
 /** The links that show `folder` or something in it. */
 export function useLinks(folder: string): Answered<Schemas["SharedLinks"]> {
   return useAnswer("query:share.list.v1", { path: folder });
+}
+
+/** The links into all folders of the token, which may be unable to list the top. */
+export function useAllLinks(): Answered<Schemas["SharedLinks"]> {
+  const folders = useAccess().foldersIn("/");
+  return usePolled(`the links in ${JSON.stringify(folders)}`, async () => {
+    const lists = await Promise.all(folders.map((path) => call("query:share.list.v1", { path })));
+    const byId = new Map<string, SharedLink>();
+    for (const link of lists.flatMap((list) => list.links)) {
+      const paths = new Set([...(byId.get(link.id)?.paths ?? []), ...link.paths]);
+      byId.set(link.id, { ...link, paths: [...paths] });
+    }
+    return { links: [...byId.values()] };
+  });
 }
 
 /** Names the folders among `paths`, and counts the files of each other folder. */

@@ -3,11 +3,11 @@ import { Empty } from "../components/empty.tsx";
 import { Links } from "../components/people/links.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
-import { useLinks } from "../links.ts";
+import { useAllLinks } from "../links.ts";
 import "../style/people.css";
 
 export function LinksPage() {
-  const { value, error } = useLinks("/");
+  const { value, error } = useAllLinks();
   return (
     <div class="people">
       <Title tab="Shared links">Shared links</Title>

@@ -4,23 +4,43 @@
 //! reason to think so, it must catch up before it answers. After that, it may serve local reads even if it is cut off.
 
 use crate::callers::LOCAL;
-use althing_operations::{Caller, Freshness};
+use althing_operations::{Caller, Freshness, task::spawn};
 use althing_protocol::{Error, Result};
 use althing_realm::{Comparison, MemberList, Realm};
 use futures::future::BoxFuture;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// How long a request waits for the node to catch up.
+const REQUEST_WAIT: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    Starting,
+    /// It has caught up, or has no reason to think that it must.
+    Serving,
+    Behind,
+}
 
 /// What this node has learned about its state since it started.
 pub(crate) struct CatchingUp {
     realm: Arc<Realm>,
-    is_needed: AtomicBool,
-    is_done: AtomicBool,
+    standing: watch::Receiver<Standing>,
 }
 
 impl CatchingUp {
-    pub(crate) fn new(realm: Arc<Realm>) -> Self {
-        Self { realm, is_needed: AtomicBool::new(false), is_done: AtomicBool::new(false) }
+    /// Finds out in the background, because the majority may be gone by the time of the first request.
+    pub(crate) fn start(realm: Arc<Realm>, stopping: CancellationToken) -> Self {
+        let (sender, standing) = watch::channel(Standing::Starting);
+        if !realm.observes() {
+            let task = catch_up(Arc::clone(&realm), sender);
+            spawn(stopping.run_until_cancelled_owned(task));
+        }
+        Self { realm, standing }
     }
 
     /// Like [`Self::check`], but admits the machine's owner, who may have to salvage its data.
@@ -31,36 +51,52 @@ impl CatchingUp {
     /// Waits for the node to catch up if it must, and fails if it cannot.
     pub(crate) fn check(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async move {
-            let realm = &self.realm;
+            let is_serving = *self.standing.borrow() == Standing::Serving;
             // A stopped realm refuses reads by itself, with a better reason.
-            if self.is_done.load(Ordering::Acquire) || realm.observes() || realm.stopped().is_some()
-            {
+            if is_serving || self.realm.observes() || self.realm.stopped().is_some() {
                 return Ok(());
             }
-            let members = realm.members_now().await?;
-            if self.is_told_to_catch_up(&members) {
-                self.is_needed.store(true, Ordering::Release);
+            let mut standing = self.standing.clone();
+            let serving = standing.wait_for(|it| *it == Standing::Serving);
+            match timeout(REQUEST_WAIT, serving).await {
+                Ok(Ok(_)) => Ok(()),
+                _ => Err(behind()),
             }
-            if self.is_needed.load(Ordering::Acquire) {
-                realm.view(Freshness::Linearizable).await.map_err(|_| behind())?;
-            } else if members.leader.is_none() || !realm.catch_up().await.is_done() {
-                return Ok(());
-            }
-            self.is_done.store(true, Ordering::Release);
-            Ok(())
         })
     }
+}
 
-    fn is_told_to_catch_up(&self, members: &MemberList) -> bool {
-        let me = self.realm.me();
-        let own = members.members.iter().find(|it| it.id == me).and_then(|it| it.live.as_ref());
-        let has_leader_answered = members.seen_by.is_some_and(|id| id != me);
-        has_leader_answered
-            || own.is_some_and(|it| it.history == Comparison::WentBack)
-            || !self.realm.forks().is_empty()
-            || self.realm.refusal().is_some()
-            || self.realm.refusal_as_copy().is_some()
+/// Updates `standing` until the node has caught up once.
+async fn catch_up(realm: Arc<Realm>, standing: watch::Sender<Standing>) {
+    loop {
+        match realm.members_now().await {
+            Ok(members) if is_told_to_catch_up(&realm, &members) => break,
+            Ok(members) => {
+                standing.send_replace(Standing::Serving);
+                if members.leader.is_some() && realm.catch_up().await.is_done() {
+                    return;
+                }
+            }
+            Err(error) => tracing::debug!(%error, "cannot tell whether this node is outdated"),
+        }
+        sleep(POLL_INTERVAL).await;
     }
+    standing.send_replace(Standing::Behind);
+    while realm.view(Freshness::Linearizable).await.is_err() {
+        sleep(POLL_INTERVAL).await;
+    }
+    standing.send_replace(Standing::Serving);
+}
+
+fn is_told_to_catch_up(realm: &Realm, members: &MemberList) -> bool {
+    let me = realm.me();
+    let own = members.members.iter().find(|it| it.id == me).and_then(|it| it.live.as_ref());
+    let has_leader_answered = members.seen_by.is_some_and(|id| id != me);
+    has_leader_answered
+        || own.is_some_and(|it| it.history == Comparison::WentBack)
+        || !realm.forks().is_empty()
+        || realm.refusal().is_some()
+        || realm.refusal_as_copy().is_some()
 }
 
 fn behind() -> Error {

@@ -109,15 +109,16 @@ impl Host {
         operations.extend(althing_mcp::operations(&realm, &listed));
         let registry = catalog::registry(operations)?;
         listed.get_or_init(|| althing_mcp::Listed::from(&registry));
+        let stopping = CancellationToken::new();
         Ok(Arc::new(Self {
             metrics: Metrics::new(),
-            catching_up: CatchingUp::new(Arc::clone(&realm)),
+            catching_up: CatchingUp::start(Arc::clone(&realm), stopping.clone()),
             watches: watch::Hub::new(Arc::clone(&realm)),
             house,
             features,
             tickets,
             admission: Admission::new(&settings.limits),
-            stopping: CancellationToken::new(),
+            stopping,
             realm,
             registry,
             callers,

@@ -86,5 +86,6 @@ pub use recover::Recovery;
 pub use repair::repair;
 pub use restore::access::RestoredAccess;
 pub use restore::backup::{RestoredBackup, restore_backup};
+pub use restore::rollback::Rollback;
 pub use restore::{Purpose, Restored, restore};
 pub use salvage::Salvage;

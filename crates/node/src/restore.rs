@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 pub(crate) mod backup;
+pub(crate) mod rollback;
 mod settings;
 
 use crate::config::{Config, Overrides};
@@ -11,6 +12,7 @@ use althing_protocol::{Error, Result};
 use althing_realm::{
     FormerMember, Options, Owner, Realm, Restoration, RestoredSnapshot, RollCall, blocking,
 };
+use rollback::Rollback;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use rustix::io::Errno;
 use std::fs;
@@ -62,6 +64,8 @@ pub struct Restored {
     pub incomplete: Vec<String>,
     /// The snapshot's other members, which must rejoin.
     pub former: Vec<FormerMember>,
+    /// What the restore does to access.
+    pub rollback: Rollback,
 }
 
 /// Restores the snapshot in `file` as the state of the node in `dir`. The log starts after it. The old realm is moved
@@ -86,7 +90,7 @@ pub async fn restore(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restor
             let options = Options::new(data_dir::realm(building));
             let owner = Some(Owner { node, operator });
             let restore = Realm::restore(options, &file, None, owner);
-            runtime.block_on(with_capsules(building, &file, purpose, restore))
+            runtime.block_on(finish(building, data_dir::realm(building), &file, purpose, restore))
         };
         if purpose == Purpose::DryRun {
             return build(scratch_dir(&dir)?.path());
@@ -96,18 +100,23 @@ pub async fn restore(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restor
     .await
 }
 
-/// Awaits the restore of the snapshot `file`, then checks which of its capsules' chunks exist in `dir`.
-async fn with_capsules(
+/// Awaits the restore of the snapshot `file` into `folder`, then checks its access, and which chunks exist in `dir`.
+async fn finish(
     dir: &Path,
+    folder: PathBuf,
     file: &Path,
     purpose: Purpose,
     restore: impl Future<Output = Result<Restoration>>,
 ) -> Result<Restored> {
     let Restoration { snapshot, is_elsewhere, member, former, roll_call } = restore.await?;
     blocking(move || purpose.check(&roll_call)).await?;
+    let data = dir.to_owned();
+    let realm = Realm::of_snapshot(file)?;
+    let index = snapshot.index;
+    let rollback = blocking(move || Rollback::finish(&data, &folder, realm, index)).await?;
     let options = Config::load(dir, &Overrides::from_environment())?.settings.for_capsules(dir)?;
     let incomplete = althing_capsules::incomplete(&options, file, member).await?;
-    Ok(Restored { snapshot, previous: None, is_elsewhere, incomplete, former })
+    Ok(Restored { snapshot, previous: None, is_elsewhere, incomplete, former, rollback })
 }
 
 /// Replaces the realm in `dir` with the one in the snapshot.
@@ -124,7 +133,7 @@ async fn replace(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> 
     let is_own = !is_unused || Realm::found_in(&realm)? == Some(Realm::of_snapshot(file)?);
     let replaced = is_own.then_some(realm.as_path());
     let restore = Realm::restore(options, file, replaced, Some(backup::owner(dir)?));
-    let restored = with_capsules(dir, file, purpose, restore).await;
+    let restored = finish(dir, building.clone(), file, purpose, restore).await;
     if purpose == Purpose::DryRun || restored.is_err() {
         remove_leftover(&building)?;
         return restored;

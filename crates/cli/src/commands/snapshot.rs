@@ -1,6 +1,6 @@
 //! `althing snapshot`: saves the state to a file, and restores it.
 
-use super::{confirm, recover::paragraph};
+use super::{confirm, recover::paragraph, restore::access};
 use crate::prelude::*;
 use althing_capsules::path::RESERVED;
 use althing_node::{
@@ -99,6 +99,7 @@ async fn restore(context: &Context, mut args: Restore) -> Outcome {
         "pairs": restored.snapshot.pairs, "state_hash": restored.snapshot.state_hash,
         "previous": restored.previous, "dry_run": args.dry_run, "elsewhere": restored.is_elsewhere,
         "incomplete": restored.incomplete, "former": restored.former,
+        "access": restored.rollback.access,
     });
     context.out.show(&document, || report(&restored, &data, args.dry_run))
 }
@@ -124,7 +125,8 @@ fn report(restored: &Restored, data: &Path, is_dry_run: bool) -> String {
         ("before", previous),
         ("keys", keys.to_owned()),
     ]);
-    summary + about_members(restored) + &about_capsules(restored, data)
+    let access = access::report(restored.rollback.time_us, &restored.rollback.access);
+    summary + "\n\n" + &access + about_members(restored) + &about_capsules(restored, data)
 }
 
 fn about_members(restored: &Restored) -> &'static str {

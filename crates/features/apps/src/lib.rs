@@ -18,7 +18,7 @@ mod relay;
 mod visit;
 
 pub use apps::Apps;
-pub use hook::{HOOKS, Transport};
+pub use hook::{HOOKS, Transport, store::PREFIX as HOOK_RECORDS};
 pub use hosts::{AppHost, ConfiguredName, Site};
 pub use visit::{Tokens, error_page};
 

@@ -7,30 +7,8 @@ use crate::evidence::Trust;
 use crate::history::EventKind;
 use crate::wiring::{House, Wiring};
 use crate::{Automations, stored};
-use althing_machine::Recovery;
-use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, View, kv, now_us};
-
-/// The last recovery or restore. The default stands for none.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct LastRecovery {
-    pub(crate) index: u64,
-    at_us: u64,
-}
-
-impl LastRecovery {
-    /// Blocks.
-    pub(crate) fn read(view: &View) -> Result<Self> {
-        let last = Recovery::of(view)
-            .map_err(|halt| Error::internal(format!("the last recovery: {halt}")))?;
-        Ok(last.map(|it| Self { index: it.index, at_us: it.at_us }).unwrap_or_default())
-    }
-
-    /// Whether it happened after `time_us`. A date in the future is a clock error, and must not outdate new readings.
-    pub(crate) fn is_after(self, time_us: u64) -> bool {
-        time_us < self.at_us && self.at_us <= now_us()
-    }
-}
+use althing_protocol::Result;
+use althing_realm::{Freshness, View, kv};
 
 /// Updates the devices and rules that date from before the last recovery. A leader does this before it decides anything.
 pub(crate) async fn settle(automations: &Automations) -> Result<()> {

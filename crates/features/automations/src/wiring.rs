@@ -5,9 +5,9 @@
 
 use crate::automation::Automation;
 use crate::device::{Assessed, Demand, Device, Ground, Position, Source, assess};
-use crate::recovery::LastRecovery;
 use crate::rule::Action;
 use crate::{Automations, acting};
+use althing_context::LastRecovery;
 use althing_mqtt::{Command, Input, InputKind, Inputs, NODE};
 use althing_protocol::Result;
 use althing_realm::Freshness;

@@ -1,7 +1,8 @@
 //! Reminds the owner that a restore or a recovery may have undone revocations.
 
 use super::{Problem, Problems};
-use crate::restore::access::{RestoredAccess, recovered_at};
+use crate::restore::access::RestoredAccess;
+use althing_context::LastRecovery;
 use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, blocking, kv};
 
@@ -13,8 +14,8 @@ pub(super) async fn problems(realm: &Realm) -> Result<Problems> {
     let view = realm.view(Freshness::Local).await?;
     let (grants, _) = realm.grants()?;
     let is_due = blocking(move || {
-        let is_reviewed = kv::revision(&view, REVIEWED)? >= recovered_at(&view)?;
-        Ok(!is_reviewed && !RestoredAccess::of(&view, &grants)?.is_empty())
+        let is_unreviewed = LastRecovery::read(&view)?.follows(kv::revision(&view, REVIEWED)?);
+        Ok(is_unreviewed && !RestoredAccess::of(&view, &grants)?.is_empty())
     });
     let problem = is_due.await?.then(|| {
         let title = "Revoked people and links may have access again";

@@ -1,23 +1,25 @@
 //! Who has access in a restored or recovered state, which knows nothing of later revocations.
 
 use crate::visitors;
-use althing_machine::{Halt, Images, Machine, Recovery};
+use althing_apps::HOOK_RECORDS;
+use althing_capsules::share;
+use althing_context::LastRecovery;
+use althing_machine::{Halt, Images, Machine};
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
 use althing_realm::{GrantTable, View, kv};
 use althing_sandbox::Image;
 use serde::Serialize;
 use std::sync::Arc;
 
-/// The records of shared links, by the guest's key.
-const LINKS: &str = "/.althing/nodes/links/";
-
-/// The tokens and links that a restored or recovered realm accepts.
+/// The tokens, links and webhooks that a restored or recovered realm accepts.
 #[derive(Clone, Debug, Serialize)]
 pub struct RestoredAccess {
     /// The names of the realm's tokens.
     pub people: Vec<String>,
     /// The number of shared links. Their terms are sealed, so this includes some that have ended.
     pub links: u64,
+    /// Whether any app has a webhook.
+    pub has_webhooks: bool,
 }
 
 impl RestoredAccess {
@@ -31,28 +33,25 @@ impl RestoredAccess {
     /// Blocks.
     pub(crate) fn of(view: &View, grants: &GrantTable) -> Result<Self> {
         let now_us = view.applied().timestamp_us;
-        let recovered_at = recovered_at(view)?;
+        let recovery = LastRecovery::read(view)?;
         let tokens = visitors::named(grants).into_iter();
         let people = tokens.filter(|(_, key)| grants.names(key, now_us)).map(|(name, _)| name);
         // A guest token has a record too, but is listed by its name.
         let is_token = |key: &str| {
             key.parse::<PublicKey>().is_ok_and(|key| grants.roles(&key).next().is_some())
         };
-        let records = kv::below(view, LINKS)?;
-        let links = records.iter().filter(|(key, it)| it.create <= recovered_at && !is_token(key));
-        Ok(Self { people: people.collect(), links: links.count() as u64 })
+        let records = kv::below(view, share::RECORDS)?;
+        let links =
+            records.iter().filter(|(key, it)| recovery.follows(it.create) && !is_token(key));
+        let has_webhooks =
+            kv::below(view, HOOK_RECORDS)?.iter().any(|(_, it)| recovery.follows(it.create));
+        Ok(Self { people: people.collect(), links: links.count() as u64, has_webhooks })
     }
 
-    /// Whether there are neither tokens nor links.
+    /// Whether there are no tokens, links or webhooks.
     pub fn is_empty(&self) -> bool {
-        self.people.is_empty() && self.links == 0
+        self.people.is_empty() && self.links == 0 && !self.has_webhooks
     }
-}
-
-/// The log index of the last restore or recovery, or 0 if there was none. Blocks.
-pub(crate) fn recovered_at(view: &View) -> Result<u64> {
-    let recovery = Recovery::of(view).map_err(|halt| Error::internal(halt.to_string()))?;
-    Ok(recovery.map_or(0, |it| it.index))
 }
 
 /// Reading grants runs no program.

@@ -1,8 +1,7 @@
 //! Makes and redeems codes. No hash of a code is stored: it is right if it decrypts one of the waiting tokens.
 
 use super::{Household, SignIns, secret::TokenSecret};
-use crate::restore::access::recovered_at;
-use althing_context::{Transaction, records::Record};
+use althing_context::{LastRecovery, Transaction, records::Record};
 use althing_operations::{Caller, Freshness};
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey, TOKEN_ROLE};
 use althing_webdav::Password;
@@ -143,9 +142,7 @@ impl SignIns {
             .filter(|it| it.record.is_live(&household))
             .find_map(|it| TokenSecret::open(&it.record.wrapped_token, &key).map(|open| (it, open)))
             .ok_or_else(wrong_code)?;
-        let recovered =
-            self.capsules.inspect(Freshness::Local, |_, view| recovered_at(view)).await?;
-        if stored.revision <= recovered {
+        if self.node.read(Freshness::Local, LastRecovery::read).await?.follows(stored.revision) {
             return Err(Error::denied(
                 "the code is from before the house was restored, and may have been used; get a new one",
             ));

@@ -30,5 +30,8 @@ pub(in crate::commands) fn report(time_us: u64, access: &RestoredAccess) -> Stri
     if access.links > 0 {
         text += &format!("\n\nUp to {} will work.", counted(access.links, "shared link"));
     }
+    if access.has_webhooks {
+        text += "\n\nApps have webhooks, whose secrets from that time will work.";
+    }
     text + REVIEW
 }

@@ -160,19 +160,31 @@ fn a_phone_is_refused_rather_than_shown_fewer_photos() {
 
 #[test]
 fn a_restore_ends_passwords_and_says_who_has_access() {
+    check_access_after("backup saved", "restore saved --yes");
+}
+
+#[test]
+fn a_restore_of_a_snapshot_ends_passwords_too() {
+    check_access_after("snapshot save saved", "snapshot restore saved --yes");
+}
+
+fn check_access_after(save: &str, restore: &str) {
     const REMINDER: &str = "may have access again";
     let mut house = household();
     let laptop = device(&house.user, &house.json("--token-file ann password new laptop"));
     house.says("share new /docs --out guest");
-    house.says("backup saved");
+    house.says(save);
     house.down();
-    let said = house.says("restore saved --yes");
+    let said = house.says(restore);
     assert!(said.contains("  ann\n  ben") && said.contains("1 shared link"), "{said}");
     house.up(&[]);
     let refused = laptop.at(&house.user).send("GET /docs/a", &[], "");
     assert!(refused.status == 401 && refused.body.contains("restored"), "{}", refused.body);
     let desk = device(&house.user, &house.json("--token-file ann password new desk"));
     assert_eq!(status(&desk, "GET /docs/a"), 200);
+    let listed = house.says("password list");
+    assert!(listed.contains("desk") && !listed.contains("laptop"), "{listed}");
+    house.says("log verify");
 
     house.soon("status", REMINDER);
     house.says("kv put /.althing/access-reviewed yes");

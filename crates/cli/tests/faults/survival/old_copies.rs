@@ -125,7 +125,10 @@ async fn rolled_back_voter_does_not_vote_until_the_up_to_date_node_returns() {
         machine.http().try_call("query:kv.get.v1", json!({"key": "/key"})).refused(503, "");
     }
     until_status_says(&cluster.machines[1], WENT_BACK).await;
-    assert!(cluster.machines[1].user.fails(&read_as_ben).2.contains("who still has access"));
+    until("the outdated node refuses the token", || {
+        let said = cluster.machines[1].user.run(&read_as_ben).err;
+        said.contains("who still has access").then_some(())
+    });
 
     cluster.machines[0].start().await;
     until_status_says(&cluster.machines[1], &format!("3 machines agree. {MAY_FAIL}")).await;

@@ -13,7 +13,8 @@ use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-pub(crate) const PREFIX: &str = "/.althing/hooks/";
+/// The webhooks of an app are stored at this prefix, followed by its name.
+pub const PREFIX: &str = "/.althing/hooks/";
 const FOLDER: Folder<AppHooks> = Folder::new(PREFIX);
 
 #[derive(Serialize, Deserialize)]

@@ -7,11 +7,10 @@
 use crate::cache::{Cache, Verified};
 use crate::limits::{PASSES_MAX, SESSION_LIFE_S, TICKET_LIFE_S};
 use althing_capsules::{Capsules, json};
-use althing_context::NodeContext;
 use althing_context::records::{Folder, Record, Records};
-use althing_machine::Recovery;
+use althing_context::{LastRecovery, NodeContext};
 use althing_operations::Caller;
-use althing_protocol::{Error, PublicKey, Result};
+use althing_protocol::{PublicKey, Result};
 use althing_realm::{Freshness, View};
 use data_encoding::BASE64URL_NOPAD;
 use serde::{Deserialize, Serialize};
@@ -76,9 +75,9 @@ struct Passes {
 #[derive(Clone, Serialize, Deserialize)]
 struct Issued {
     blake3: String,
-    /// The line of history in which it was issued. A recovery starts another, and may have undone a sign-out.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    line: Option<String>,
+    /// The index of the last recovery when it was issued. A later one may have undone a sign-out.
+    #[serde(default)]
+    recovery: u64,
     expires_ms: u64,
 }
 
@@ -176,16 +175,12 @@ impl Sessions {
         let text = BASE64URL_NOPAD.encode(&sealed);
         let hash = blake3::hash(text.as_bytes());
         let now_ms = self.node.log_time_ms()?;
-        let line = self.node.read(Freshness::Local, line_of).await?;
+        let recovery = self.node.read(Freshness::Local, LastRecovery::read).await?.index;
         let mut add = |old: Option<Passes>| {
             let mut passes = old.unwrap_or_default();
             let list =
                 if pass.landing.is_some() { &mut passes.tickets } else { &mut passes.sessions };
-            list.push(Issued {
-                blake3: hash.to_string(),
-                line: line.clone(),
-                expires_ms: pass.expires_ms,
-            });
+            list.push(Issued { blake3: hash.to_string(), recovery, expires_ms: pass.expires_ms });
             passes.prune(now_ms);
             Some(passes)
         };
@@ -204,20 +199,15 @@ impl Sessions {
             let entry = folder.get(view, &name)?;
             let passes = entry.and_then(|entry| entry.record.ok()).unwrap_or_default();
             let verified = Verified { value: pass, record: folder.key(&name) };
-            let line = line_of(view)?;
-            let is_valid = passes.find(hash.to_hex().as_str()).is_some_and(|it| it.line == line);
+            let recovery = LastRecovery::read(view)?.index;
+            let is_valid =
+                passes.find(hash.to_hex().as_str()).is_some_and(|it| it.recovery == recovery);
             Ok(is_valid.then_some(verified))
         };
         let pass = self.verified.get(view, hash, read).await?;
         let now_ms = self.node.log_time_ms()?;
         Ok(pass.filter(|pass| pass.expires_ms > now_ms))
     }
-}
-
-/// Blocks.
-fn line_of(view: &View) -> Result<Option<String>> {
-    let recovery = Recovery::of(view).map_err(|halt| Error::internal(halt.to_string()))?;
-    Ok(recovery.map(|it| it.line))
 }
 
 /// Blocks.
@@ -292,11 +282,7 @@ mod tests {
         let sessions = sessions(&node);
         let cookie = sessions.issue_cookie(ann()).await.unwrap();
         let name = ann().record_name();
-        sessions
-            .records
-            .update(&name, |it| it.sessions[0].line = Some("old".into()))
-            .await
-            .unwrap();
+        sessions.records.update(&name, |it| it.sessions[0].recovery = 7).await.unwrap();
         assert!(!is_session(&sessions, &cookie).await);
     }
 
@@ -313,7 +299,7 @@ mod tests {
     #[test]
     fn the_oldest_and_the_expired_passes_go() {
         let issued =
-            |number: usize| Issued { blake3: number.to_string(), line: None, expires_ms: 10 };
+            |number: usize| Issued { blake3: number.to_string(), recovery: 0, expires_ms: 10 };
         let mut passes =
             Passes { tickets: Vec::new(), sessions: (0..=PASSES_MAX).map(issued).collect() };
         passes.prune(9);

@@ -3,7 +3,8 @@
 //! This needs no help from the extension, so one that hangs, crashes or is removed cannot leave a heater on.
 
 use super::{Demand, Device, Ground, Position, Source, extension::ExtensionDemand};
-use crate::{Automations, recovery::LastRecovery};
+use crate::Automations;
+use althing_context::LastRecovery;
 use althing_extensions::{Health, SWITCH_DEMAND};
 use althing_mqtt::{Deafness, Reception};
 use althing_protocol::{PublicKey, RequiredGrant, Result};

@@ -73,7 +73,7 @@ async fn create(
     let own: Vec<_> =
         snapshot.passwords.iter().filter(|it| it.holder == context.caller.key).collect();
     let replaced = own.iter().copied().find(|it| it.device.name == input.device);
-    if replaced.is_none() && own.len() >= DEVICES_MAX {
+    if replaced.is_none() && own.iter().filter(|it| !it.is_ended).count() >= DEVICES_MAX {
         return Err(Error::exhausted(format!(
             "{} has {DEVICES_MAX} device passwords, which is the limit; revoke one",
             person.name
@@ -146,9 +146,9 @@ async fn list(passwords: Arc<Passwords>, context: Context, _: Nothing) -> Result
     let (grants, now_us) = passwords.capsules.realm().grants()?;
     let sees_all = is_owner(&context);
     let mut listed = Vec::new();
-    for StoredPassword { holder, device, .. } in snapshot.passwords {
+    for StoredPassword { holder, device, is_ended, .. } in snapshot.passwords {
         let is_own = holder == context.caller.key;
-        if (is_own || sees_all) && grants.names(&holder, now_us) {
+        if !is_ended && (is_own || sees_all) && grants.names(&holder, now_us) {
             listed.push(PasswordListed {
                 person: device.person,
                 device: device.name,

@@ -3,8 +3,7 @@
 use super::credentials::{Password, PasswordId};
 use althing_capsules::{Capsules, unwrap_key, wrap_key};
 use althing_context::records::{self, Record};
-use althing_context::{NodeContext, Transaction};
-use althing_machine::Recovery;
+use althing_context::{LastRecovery, NodeContext, Transaction};
 use althing_protocol::{Error, PublicKey, Result, SecretKey};
 use althing_realm::{Freshness, View, kv};
 use parking_lot::Mutex;
@@ -45,6 +44,8 @@ pub(super) struct StoredPassword {
     /// The person's key.
     pub(super) holder: PublicKey,
     pub(super) device: Device,
+    /// Whether a restore or a recovery has ended it. The record stays, to tell the device why it is refused.
+    pub(super) is_ended: bool,
 }
 
 /// All readable passwords at one moment.
@@ -115,11 +116,18 @@ impl Store {
 
     pub(super) async fn snapshot(&self, freshness: Freshness) -> Result<Snapshot> {
         let snapshot = self.capsules.inspect(freshness, |capsules, view| {
+            let recovery = LastRecovery::read(view)?;
             let mut passwords = Vec::new();
             for name in records::names(view, PREFIX, usize::MAX)? {
                 let path = format!("{PREFIX}{name}");
                 if let Some(PasswordRecord { device, holder, .. }) = read(capsules, view, &path)? {
-                    passwords.push(StoredPassword { path, holder: holder.parse()?, device });
+                    let is_ended = recovery.follows(kv::revision(view, &path)?);
+                    passwords.push(StoredPassword {
+                        path,
+                        holder: holder.parse()?,
+                        device,
+                        is_ended,
+                    });
                 }
             }
             Ok(Snapshot { passwords, revision: kv::revision(view, GUARD)? })
@@ -156,9 +164,7 @@ pub(super) fn exists(view: &View, id: PasswordId) -> Result<bool> {
 
 /// Refuses a password from before the last recovery. A recovery takes a restart, so the result may be cached.
 fn check_is_not_restored(view: &View, id: PasswordId) -> Result<()> {
-    let recovery = Recovery::of(view).map_err(|halt| Error::internal(halt.to_string()))?;
-    let made_at = kv::revision(view, &path_of(id))?;
-    if recovery.is_some_and(|it| made_at <= it.index) {
+    if LastRecovery::read(view)?.follows(kv::revision(view, &path_of(id))?) {
         return Err(Error::denied(
             "this password is from before the house was restored, and may have been revoked; make a new one on \
              the page, or with `althing password new DEVICE`",

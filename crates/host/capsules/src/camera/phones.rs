@@ -11,8 +11,7 @@ use super::{
     sealed,
 };
 use crate::{Capsules, Change, FolderPath};
-use althing_context::records::Record;
-use althing_machine::Recovery;
+use althing_context::{LastRecovery, records::Record};
 use althing_operations::Context;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Freshness, kv};
@@ -62,8 +61,7 @@ impl Memory<'_> {
             return Ok(Some(PhoneState::Revoked));
         }
         let set_up = kv::revision(self.view, &key)?;
-        let recovery = Recovery::of(self.view).map_err(crate::halted)?;
-        let is_halted = recovery.is_some_and(|recovery| set_up <= recovery.index);
+        let is_halted = LastRecovery::read(self.view)?.follows(set_up);
         Ok(Some(if is_halted { PhoneState::Halted } else { PhoneState::Active }))
     }
 

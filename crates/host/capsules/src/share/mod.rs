@@ -31,6 +31,7 @@ pub use link::{Link, Positions};
 pub(crate) use links::Links;
 pub use links::common_folder;
 pub(crate) use moves::Move;
+pub use record::RECORDS;
 pub(crate) use rights::Rights;
 
 /// The method of `sys` that lets a member share files by a link. `*` does not include it.

@@ -13,8 +13,8 @@ use std::{
     sync::Arc,
 };
 
-/// Each record is at this prefix, followed by the guest's key.
-const RECORDS: &str = "/.althing/nodes/links/";
+/// Each link's record is at this prefix, followed by the guest's key.
+pub const RECORDS: &str = "/.althing/nodes/links/";
 /// Rewritten with every record, so that one revision validates the cache and guards all of them.
 const HEAD: &str = "/.althing/nodes/links";
 const VERSION: u32 = 1;

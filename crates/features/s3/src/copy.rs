@@ -13,7 +13,11 @@ use crate::{
     refusal::{Answer, Refusal},
     spellings,
 };
-use althing_capsules::{Attributes, Change, WHOLE, camera::is_transient, moves::FileMove};
+use althing_capsules::{
+    Attributes, Change, WHOLE,
+    camera::is_transient,
+    moves::{CopiedFile, FileMove},
+};
 use futures::{FutureExt, TryStreamExt};
 use s3s::{S3ErrorCode as Code, dto};
 use std::time::SystemTime;
@@ -93,7 +97,10 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
         None => {
             guard_result(&call, &object, to).await?;
             let attributes = plan.attributes.clone();
-            put::store(&call, to, attributes, Payload::default(), read().await?).await?.0
+            let (change, _) =
+                put::store(&call, to, attributes, Payload::default(), read().await?).await?;
+            let source = CopiedFile::from(&object.found);
+            call.capsules.note_private_copy(&call.context, &source, change).boxed().await?
         }
     };
     let revision = Some(object.capsule.revision).filter(|_| !object.found.is_old());
@@ -138,7 +145,6 @@ async fn link(
 /// destination has the same policy; otherwise arranges for the next delete of the source to be rejected.
 pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> Answer<()> {
     if call.capsules.admit_result_copy(&source.found, &source.measure, &to.path).await? {
-        call.capsules.note_private_copy(&call.context, &source.found, &to.path).boxed().await?;
         return Ok(());
     }
     let reason = "the copy would contain the transformed file instead of the original; copy";

@@ -42,12 +42,22 @@ class Hiding(test_clients.Clients):
         self.rclone("move", f"{self.remote}/open", f"{self.remote}/mine")
         self.check_hidden()
 
-    def test_companions_follow_a_copy_in_parts(self) -> None:
-        upload = self.at("mine/1.jpg")
+    def copy_in_parts(self, key: str) -> None:
+        upload = self.at(key)
         upload["UploadId"] = self.s3.create_multipart_upload(**upload)["UploadId"]
         copied = self.s3.upload_part_copy(**upload, PartNumber=1, CopySource=self.at("open/1.jpg"))
         part = {"PartNumber": 1, "ETag": copied["CopyPartResult"]["ETag"]}
         self.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [part]})
+
+    def test_companions_follow_a_copy_in_parts(self) -> None:
+        self.copy_in_parts("mine/1.jpg")
+        self.s3.delete_object(**self.at("open/1.jpg"))
+        self.check_hidden()
+
+    def test_a_copy_in_parts_is_found_after_a_rename(self) -> None:
+        self.copy_in_parts("mine/new.jpg")
+        self.s3.copy_object(**self.at("mine/1.jpg"), CopySource=self.at("mine/new.jpg"))
+        self.s3.delete_object(**self.at("mine/new.jpg"))
         self.s3.delete_object(**self.at("open/1.jpg"))
         self.check_hidden()
 

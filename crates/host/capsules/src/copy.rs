@@ -1,7 +1,8 @@
 //! Copying, moving and removing capsules.
 
 use crate::{
-    Attributes, Capsules, Change, FilePath, Found, Rule, WHOLE, access, attached, mount, path,
+    Attributes, Capsules, Change, FilePath, Found, Rule, WHOLE, access, attached, mount,
+    moves::CopiedFile, path,
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
@@ -53,9 +54,8 @@ impl Capsules {
         target.is_raw = target.rule.writer() == details.written_by;
         let is_too_plain = target.packing().encrypts() && !details.is_encrypted;
         let mut id = details.id;
-        let to = target.path.clone();
-        let is_unlisted = target.is_mounted || !access::may(context, "get", &to);
-        let change = if target.transforms() || is_too_plain {
+        let is_unlisted = target.is_mounted || !access::may(context, "get", &target.path);
+        let mut change = if target.transforms() || is_too_plain {
             let content_type = Some(details.content_type);
             let etag = Some(details.etag);
             let attributes = Attributes { content_type, metadata: details.metadata, etag };
@@ -74,7 +74,8 @@ impl Capsules {
             target.write(&record)?.holding(self.store.ledger.hold(&record.links))
         };
         if is_unlisted || id != record.details.id {
-            self.note_copy_as(context, &source, &to, Some(id)).boxed().await?;
+            change =
+                self.note_private_copy(context, &CopiedFile::from(&source), change).boxed().await?;
         }
         // Require the source to still exist at commit, which guarantees that its chunks do too.
         if !source.is_old() {

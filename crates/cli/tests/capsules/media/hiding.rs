@@ -7,7 +7,7 @@ use super::{
 use althing_harness::{Cluster, House, Machine, User, words};
 use serde_json::json;
 
-fn household() -> House {
+pub(super) fn household() -> House {
     with_ann(House::new())
 }
 
@@ -17,7 +17,7 @@ fn with_ann(house: House) -> House {
     house
 }
 
-fn put_all(house: &House, folder: &str, names: &[&str]) {
+pub(super) fn put_all(house: &House, folder: &str, names: &[&str]) {
     for name in names {
         house.put(&format!("{folder}/{name}"), name);
     }
@@ -189,70 +189,4 @@ fn android_previews_must_be_hidden_first() {
         house.says(&format!("{ANN} file mv {source} /home/ann/"));
     }
     assert!(house.paths("/").is_empty());
-}
-
-#[test]
-fn earlier_versions_are_hidden_by_a_move_but_not_by_a_private_copy() {
-    let house = household();
-    for content in ["uncropped", "cropped"] {
-        house.put("/nas/hidden.jpg", content);
-        house.put("/nas/shared.jpg", content);
-    }
-    house.says(&format!("{ANN} file mv /nas/hidden.jpg /home/ann/"));
-    house.says(&format!("{ANN} file cp /nas/shared.jpg /home/ann/"));
-    house.says("file mv /nas/shared.jpg /nas/renamed.jpg");
-    house.says("file undelete /nas");
-    assert_eq!(house.paths("/nas/"), ["/nas/renamed.jpg", "/nas/shared.jpg"]);
-    house.says(&format!("{ANN} file undelete /nas/hidden.jpg"));
-    assert_eq!(house.bytes("file get /nas/hidden.jpg"), b"uncropped");
-}
-
-#[test]
-fn versions_from_before_a_rename_are_hidden_too() {
-    let house = household();
-    house.put("/nas/a.jpg", "first");
-    house.put("/nas/a.jpg", "second");
-    house.says("file mv /nas/a.jpg /nas/b.jpg");
-    house.put("/nas/b.jpg", "third");
-    house.says("file mv /nas /album");
-    house.says("file mv /album/b.jpg /album/c.jpg");
-    house.says(&format!("{ANN} file mv /album/c.jpg /home/ann/"));
-    assert!(!house.says("file list --deleted").contains(".jpg"));
-    house.says(&format!("{ANN} file undelete /album"));
-    assert_eq!(house.bytes("file get /album/a.jpg"), b"first");
-    assert_eq!(house.bytes("file get /album/b.jpg"), b"second");
-}
-
-#[test]
-fn hiding_a_copy_leaves_the_history_of_the_original() {
-    let house = household();
-    house.put("/nas/report", "first");
-    house.put("/nas/report", "second");
-    house.says("file cp /nas/report /nas/copy");
-    house.says(&format!("{ANN} file mv /nas/copy /home/ann/"));
-    house.says("file undelete /nas --replace");
-    assert_eq!(house.bytes("file get /nas/report"), b"first");
-}
-
-#[test]
-fn owner_restores_a_file_whose_replacement_was_hidden() {
-    let house = household();
-    house.says("token new ben --role household --out ben.token");
-    let names = ["overwritten", "deleted"];
-    put_all(&house, "/nas", &names);
-    house.says(&format!("{ANN} file rm /nas/deleted"));
-    for name in names {
-        let path = format!("/nas/{name}");
-        house.put(&path, "junk");
-        house.says(&format!("{ANN} file mv {path} /home/ann/"));
-        for refused in [
-            format!("{ANN} file empty-trash {path} --yes"),
-            format!("--token-file ben.token file undelete {path}"),
-            "file undelete /nas".to_owned(),
-        ] {
-            assert_ne!(house.user.run_with(&words(&refused), b"").code, 0, "{refused}");
-        }
-        house.says(&format!("file undelete {path}"));
-        assert_eq!(house.bytes(&format!("file get {path}")), name.as_bytes());
-    }
 }

@@ -1,6 +1,6 @@
 //! Completes a multipart upload by writing the chosen parts as a single put.
 
-use super::uploads::{Name, Origin, Part, RequestHash};
+use super::uploads::{Name, Part, RequestHash};
 use crate::{
     conditions::{Conditions, Write},
     functions::Call,
@@ -11,7 +11,7 @@ use crate::{
 use althing_capsules::{Announced, Attributes};
 use althing_protocol::Error;
 use data_encoding::{BASE64, HEXLOWER};
-use futures::{StreamExt, stream};
+use futures::{FutureExt, StreamExt, stream};
 use hyper::HeaderMap;
 use s3s::{
     S3ErrorCode as Code,
@@ -19,7 +19,10 @@ use s3s::{
     crypto::{Checksum as _, Md5},
     dto,
 };
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::Arc,
+};
 use tokio::sync::OwnedMutexGuard;
 
 pub(crate) async fn complete(
@@ -66,8 +69,10 @@ async fn assemble(
     if input.mpu_object_size.is_some_and(|claimed| claimed != size as i64) {
         return Err(mismatch("x-amz-mp-object-size"));
     }
+    let sources: HashSet<_> =
+        parts.iter().filter_map(|part| part.origin.source().cloned()).collect();
     // A copy may be half of a move, whose source is deleted next.
-    plan.again = parts.iter().any(|part| part.origin == Origin::Copied);
+    plan.again = !sources.is_empty();
     let etag = etag(&parts);
     let claims = unverified_claims(headers, &parts);
     if plan.algorithm.is_none() {
@@ -97,7 +102,10 @@ async fn assemble(
     plan.notes.set_checksum(&payload.verify()?.checksum, &etag);
     plan.notes.checksum = of_parts.or(plan.notes.checksum);
     let attributes = Attributes { etag: Some(etag.clone()), ..plan.attributes.clone() };
-    let change = capsules.seal(context, &received, attributes).await?;
+    let mut change = capsules.seal(context, &received, attributes).await?;
+    for source in sources {
+        change = capsules.note_private_copy(context, &source, change).boxed().await?;
+    }
     // Spawn so that the commit finishes even if the client disconnects, since it will retry the request.
     let commit = tokio::spawn(async move {
         let _turn = turn;

@@ -18,7 +18,7 @@ use crate::{
     refusal::{Answer, Refusal},
     spellings,
 };
-use althing_capsules::{Announced, Body, FilePath, WHOLE, write_need};
+use althing_capsules::{Announced, Body, FilePath, WHOLE, moves::CopiedFile, write_need};
 use s3s::{
     S3ErrorCode as Code,
     dto::{
@@ -114,8 +114,8 @@ pub(crate) async fn copy_part(
     call.uploads.read(&name, |_| ())?;
     copy::guard_result(&call, &source, &place).await?;
     let body = call.capsules.read(&call.context, &source.found, range).await?;
-    let part =
-        store(&call, &name, input.part_number, Origin::Copied, Payload::default(), body).await?;
+    let origin = Origin::Copied(CopiedFile::from(&source.found));
+    let part = store(&call, &name, input.part_number, origin, Payload::default(), body).await?;
     spellings::note_copy(&call, &from, &place).await?;
     let e_tag = Some(ETag::Strong(part.digests.etag()));
     let last_modified = Some(part.time.into());

@@ -10,7 +10,7 @@ use crate::{
     put::Plan,
     refusal::{Answer, Refusal},
 };
-use althing_capsules::Content;
+use althing_capsules::{Content, moves::CopiedFile};
 use althing_protocol::PublicKey;
 use parking_lot::Mutex;
 use s3s::{S3ErrorCode as Code, dto};
@@ -38,10 +38,18 @@ pub(crate) struct Part {
 }
 
 /// Where the bytes of a part came from.
-#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Origin {
     Sent,
-    Copied,
+    Copied(CopiedFile),
+}
+
+impl Origin {
+    pub(super) fn source(&self) -> Option<&CopiedFile> {
+        match self {
+            Self::Sent => None,
+            Self::Copied(file) => Some(file),
+        }
+    }
 }
 
 /// The MD5 of a completion request and its token, used to recognise retries.

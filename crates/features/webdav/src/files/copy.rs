@@ -48,7 +48,6 @@ impl Files {
                 capsule.path
             )));
         }
-        capsules.note_private_copy(context, source, to).await?;
         let content_type = Some(capsule.content_type);
         let attributes = Attributes { content_type, metadata: capsule.metadata, etag: None };
         let announced =
@@ -56,6 +55,7 @@ impl Files {
         let body = capsules.read(context, source, WHOLE).await?;
         let received = capsules.receive(context, to, false, announced, body).await?;
         let change = capsules.seal(context, &received, attributes).await?;
+        let change = capsules.note_private_copy(context, &source.into(), change).await?;
         Ok(change.expect(&capsule.path, Some(capsule.revision)))
     }
 }

@@ -3,7 +3,7 @@
 //! Most copies share the UUID of their source. The others are noted among its facts, where every member sees them.
 
 use crate::{
-    Capsules, Found,
+    Capsules, Change, Found,
     access::{SEAL, may},
     derive::fact_key,
     json,
@@ -25,7 +25,7 @@ const FACT: &str = "private-copies/";
 #[derive(Serialize, Deserialize)]
 struct Note {
     path: String,
-    /// Absent if the copy had yet to be stored.
+    /// Absent in the notes of older nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     id: Option<Uuid>,
 }
@@ -67,37 +67,39 @@ fn noted_under(records: &Records, view: &View, keys: &Keys, prefix: &str) -> Res
     Ok(paths)
 }
 
+/// The file whose bytes a copy was made from.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct CopiedFile {
+    path: String,
+    id: Uuid,
+}
+
+impl From<&Found> for CopiedFile {
+    fn from(file: &Found) -> Self {
+        Self { path: file.path.clone(), id: file.record.details.id }
+    }
+}
+
 impl Capsules {
-    /// Call this before copying the bytes of `source` to `to`. A copy that links the original needs no note.
+    /// Call this before committing `copy`, which stores the bytes of `source` under a new UUID.
     pub async fn note_private_copy(
         self: &Arc<Self>,
         context: &Context,
-        source: &Found,
-        to: &str,
-    ) -> Result<()> {
-        self.note_copy_as(context, source, to, None).await
-    }
-
-    /// Like [`Self::note_private_copy`]. With its `id`, the copy is found even after a rename.
-    pub(crate) async fn note_copy_as(
-        self: &Arc<Self>,
-        context: &Context,
-        source: &Found,
-        to: &str,
-        id: Option<Uuid>,
-    ) -> Result<()> {
-        if !self.would_hide(&source.path, to)? || !may_write(context, "put", to) {
-            return Ok(());
+        source: &CopiedFile,
+        copy: Change,
+    ) -> Result<Change> {
+        let mut id = None;
+        let (copy, _) = copy.amend(|details| id = Some(details.id))?;
+        if let Some(target) = &copy.target
+            && self.would_hide(&source.path, &target.path)?
+            && may_write(context, "put", &target.path)
+        {
+            let key = fact_key(source.id, &fact_of(context, &target.keys));
+            let note = json::encode(&Note { path: target.path.to_string(), id });
+            let sealed = target.keys.seal(key.as_bytes(), &note)?;
+            self.commit_as_node(Change::default().put(&key, sealed)).await?;
         }
-        let name = fact_of(context, &source.keys);
-        let note = json::encode(&Note { path: to.into(), id });
-        let source = source.clone();
-        let change = self.inspect(Freshness::Local, move |_, view| {
-            // Each part of a multipart copy comes here.
-            let is_new = source.fact(view, &name)?.is_none_or(|known| *known != note);
-            is_new.then(|| source.note_fact(&name, &note)).transpose()
-        });
-        self.commit_as_node(change.await?.unwrap_or_default()).await
+        Ok(copy)
     }
 
     /// Returns the caller's copy of the file at `path`, if deleting the file would leave it hidden there.

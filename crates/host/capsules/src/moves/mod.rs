@@ -26,6 +26,7 @@ mod step;
 
 pub(crate) use audience::{Audiences, hides};
 pub use check::MoveCheck;
+pub use copies::CopiedFile;
 pub use finder::CompanionFinder;
 pub(crate) use hiding::HidingState;
 pub use hiding::{Accompanied, FileMove};

@@ -12,14 +12,10 @@ use uuid::Uuid;
 type Drafts = BTreeMap<Position, Version>;
 
 impl Trash {
-    /// The still visible versions that led up to `file`, which left `path` at `position`, under any of its names.
-    pub(super) fn drafts(
-        &self,
-        file: &Record,
-        path: &str,
-        position: Position,
-    ) -> Result<Vec<Position>> {
-        let mut drafts = self.drafts_at(file, path, position);
+    /// The still visible versions that led up to `file`, which left its path at `position`, under any of its names.
+    pub(super) fn drafts(&self, file: &Record, position: Position) -> Result<Vec<Position>> {
+        let Some(last) = Version::of(position, file) else { return Ok(Vec::new()) };
+        let mut drafts = Drafts::from_iter(self.drafts_before(&last).map(|it| (it.position, it)));
         let mut pending = Vec::from_iter(file.details.ids().chain(drafts.values().map(|it| it.id)));
         let mut seen = HashSet::new();
         while let Some(id) = pending.pop() {
@@ -27,10 +23,13 @@ impl Trash {
                 continue;
             }
             let replaced = self.records.index().trash.replaced_by(id);
-            for version in replaced {
-                if !drafts.contains_key(&version.position)
-                    && !self.has_open_branch(&version, id, &drafts)?
-                {
+            for newest in replaced {
+                for version in iter::once(newest.clone()).chain(self.drafts_before(&newest)) {
+                    if drafts.contains_key(&version.position)
+                        || self.has_open_branch(&version, &drafts)?
+                    {
+                        break;
+                    }
                     pending.push(version.id);
                     drafts.insert(version.position, version);
                 }
@@ -40,35 +39,28 @@ impl Trash {
         Ok(drafts.into_keys().collect())
     }
 
-    /// The versions at the file's last path. They end at a deletion, because what came before was another file.
-    /// Editors also save by deleting, which the times give away.
-    fn drafts_at(&self, file: &Record, path: &str, position: Position) -> Drafts {
-        let older = |position| self.records.index().trash.after(path.into(), position);
-        let versions = iter::successors(older(position), |last| older(last.position));
-        let mut drafts = Drafts::new();
-        let mut next_id = file.details.id;
-        let mut next_written_us = file.details.modified_us;
-        for version in versions.take_while(|it| *it.path == *path).filter(|it| !it.is_marker) {
-            let goes_on =
-                version.id == next_id || version.dropped_us.abs_diff(next_written_us) < SAVE_US_MAX;
-            if version.fate.is_none() && !goes_on {
-                break;
-            }
-            next_id = version.id;
-            next_written_us = version.modified_us;
-            drafts.insert(version.position, version);
-        }
-        drafts
+    /// The versions before `last` at its path, newest first. They end at a deletion, because what came before was
+    /// another file. Editors also save by deleting, which the times give away.
+    fn drafts_before(&self, last: &Version) -> impl Iterator<Item = Version> {
+        iter::successors(self.draft_before(last), |next| self.draft_before(next))
     }
 
-    /// Whether a copy of `replacement`, which overwrote `version`, is still in the open or was edited there. Copies
-    /// share a UUID, and hiding one must not take the history of the other.
-    fn has_open_branch(
-        &self,
-        version: &Version,
-        replacement: Uuid,
-        drafts: &Drafts,
-    ) -> Result<bool> {
+    pub(super) fn draft_before(&self, next: &Version) -> Option<Version> {
+        let older =
+            |it: &Version| self.records.index().trash.after((*next.path).into(), it.position);
+        let mut versions =
+            iter::successors(older(next), older).take_while(|it| it.path == next.path);
+        let version = versions.find(|it| !it.is_marker)?;
+        let goes_on = version.fate.is_some()
+            || version.id == next.id
+            || version.dropped_us.abs_diff(next.modified_us) < SAVE_US_MAX;
+        goes_on.then_some(version)
+    }
+
+    /// Whether a copy of the capsule that replaced `version` is still in the open or was edited there. Copies share a
+    /// UUID, and hiding one must not take the history of the other.
+    fn has_open_branch(&self, version: &Version, drafts: &Drafts) -> Result<bool> {
+        let Some(replacement) = version.replaced_by else { return Ok(false) };
         let (grants, now_us) = self.records.realm.grants()?;
         let index = self.records.index();
         let names = index.census.names(replacement).take(COPIES_SEARCHED_MAX);

@@ -4,9 +4,10 @@
 //! and a lagging node cannot bring back a version that was destroyed.
 
 use super::{
-    Position, Snapshots, Trash, VERSIONS,
+    Position, Snapshots, Trash, VERSIONS, Version,
     detour::{Hiding, Reason, hide_versions},
     entry::Entry,
+    lineage::{UnlistedLinks, link},
     private_drops::PrivateDrops,
 };
 use crate::{
@@ -125,7 +126,7 @@ impl Trash {
         // The catalog lacks this batch's versions, so only the next batch can hide them.
         let mut unlisted = HashSet::new();
         let mut unlisted_paths = HashSet::new();
-        let mut has_unlisted_overwrite = false;
+        let mut unlisted_links = UnlistedLinks::default();
         'batch: while !change.is_full()
             && let Some((index, dropped)) = pending_from(next.index)?
         {
@@ -143,22 +144,41 @@ impl Trash {
                         }
                     }
                     if let Some(to) = entry.hidden_at(&record)? {
-                        if has_unlisted_overwrite || unlisted_paths.contains(&old.path) {
+                        if unlisted_links.has_heirs() || unlisted_paths.contains(&old.path) {
                             break 'batch;
                         }
-                        let drafts = self.drafts(&record, &old.path, next)?;
+                        let drafts = self.drafts(&record, next)?;
                         change = hide_versions(change, view, &keys, drafts, &to, Reason::Draft)?;
                         if change.is_full() {
                             break 'batch;
                         }
                         change = change.and(late::mark_hidden(&keys, &old.path, &to)?);
                     }
+                    if let Some(version) = Version::of(next, &record)
+                        && let Some(heir) = version.heir()
+                    {
+                        if unlisted_links.affect(&version, heir) {
+                            break 'batch;
+                        }
+                        for earlier in self.predecessors(&version, heir) {
+                            if change.is_full() {
+                                break 'batch;
+                            }
+                            change = link(change, view, &keys, earlier.position, heir)?;
+                            if change.txn.writes.contains_key(&earlier.position.key()) {
+                                unlisted.insert(earlier.id);
+                                unlisted_links.add(&earlier.path, Some(heir));
+                            }
+                        }
+                    }
                     change = change.and(cameras.adopt(view, &keys, &old.path, &record)?);
                     unlisted.insert(record.details.id);
                     unlisted_paths.insert(old.path.clone());
-                    let origin = record.details.origin.as_ref();
-                    has_unlisted_overwrite |= origin.is_some_and(|it| it.replaced_by.is_some());
                     change = entry.add_record(change, &record, next, &snapshots)?;
+                    if change.txn.writes.contains_key(&next.key()) {
+                        unlisted_links
+                            .add(&old.path, record.details.origin.and_then(|it| it.replaced_by));
+                    }
                 }
                 change = entry.add_marker(change, old, next, successor)?;
                 next.number += 1;

@@ -24,6 +24,7 @@ mod expire;
 mod fill;
 mod hidden;
 mod history;
+mod lineage;
 mod private_drops;
 mod release;
 mod select;
@@ -154,7 +155,7 @@ pub(crate) struct Origin {
     /// How the file was removed. `None` for plain deletions and for records from older releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fate: Option<Fate>,
-    /// The capsule that overwrote this one. It leads back here after a rename.
+    /// The capsule that took this one's place, or a later one if that is gone. It leads back here after a rename.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     replaced_by: Option<Uuid>,
     /// Whether it was a later version that moved to the private path in `fate`.

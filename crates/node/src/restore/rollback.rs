@@ -9,12 +9,12 @@ use althing_protocol::{RealmId, Result};
 use althing_realm::{AtRest, Realm, View, kv};
 use std::path::Path;
 
-/// The records whose readers consult [`LastRecovery`].
-const REVOCABLE: [&str; 7] = [
+/// Records whose readers consult [`LastRecovery`]. Tokens and rules alone do not count: earlier releases restore those
+/// with an unchanged state hash, and the first release cannot run a recovered realm.
+const REVOCABLE: [&str; 6] = [
     althing_apps::HOOK_RECORDS,
     althing_capsules::share::RECORDS,
     "/.althing/nodes/app-sessions/",
-    "/.althing/nodes/automations/",
     "/.althing/nodes/devices/",
     "/.althing/nodes/passwords/",
     "/.althing/nodes/sign-in/codes/",
@@ -34,7 +34,7 @@ impl Rollback {
     pub(super) fn finish(dir: &Path, folder: &Path, realm: RealmId, index: u64) -> Result<Self> {
         let needs_recovery = read(folder, |view| {
             let is_recovered = LastRecovery::read(view)?.follows(index);
-            Ok(!is_recovered && has_revocable(realm, view)?)
+            Ok(!is_recovered && has_revocable(view)?)
         })?;
         if needs_recovery {
             Realm::recover(folder, owner(dir)?)?;
@@ -50,11 +50,11 @@ fn read<T>(folder: &Path, work: impl FnOnce(&View) -> Result<T>) -> Result<T> {
     work(&AtRest::open(folder)?.view())
 }
 
-fn has_revocable(realm: RealmId, view: &View) -> Result<bool> {
+fn has_revocable(view: &View) -> Result<bool> {
     for prefix in REVOCABLE {
         if kv::first(view, prefix, prefix.as_bytes())?.is_some() {
             return Ok(true);
         }
     }
-    Ok(!RestoredAccess::at_rest(realm, view)?.is_empty())
+    Ok(false)
 }

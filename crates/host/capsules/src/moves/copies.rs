@@ -25,9 +25,7 @@ const FACT: &str = "private-copies/";
 #[derive(Serialize, Deserialize)]
 struct Note {
     path: String,
-    /// Absent in the notes of older nodes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    id: Option<Uuid>,
+    id: Uuid,
 }
 
 /// Returns the present paths of the noted copies of capsule `source`. Blocks.
@@ -55,11 +53,9 @@ fn noted_under(records: &Records, view: &View, keys: &Keys, prefix: &str) -> Res
     })?;
     let mut paths = Vec::new();
     for Note { path, id } in notes {
-        if let Some(id) = id {
-            paths.extend(records.index().paths_of(id).iter().map(|path| path.to_string()));
-        }
+        paths.extend(records.index().paths_of(id).iter().map(|path| path.to_string()));
         if let Ok(Some(file)) = records.find(view, &path)
-            && id.is_none_or(|id| id == file.record.details.id)
+            && id == file.record.details.id
         {
             paths.push(path);
         }
@@ -90,7 +86,7 @@ impl Capsules {
     ) -> Result<Change> {
         let mut id = None;
         let (copy, _) = copy.amend(|details| id = Some(details.id))?;
-        if let Some(target) = &copy.target
+        if let (Some(target), Some(id)) = (&copy.target, id)
             && self.would_hide(&source.path, &target.path)?
             && may_write(context, "put", &target.path)
         {

@@ -9,6 +9,8 @@ use althing_webdav::api::{
 
 const ONLY_HERE: &str =
     "this address works only on the node's machine; `althing address` says how to let others in";
+const ONLY_UPLOADS: &str = "this password is for uploads, and sees only this phone's photos; to get photos \
+    back, use the page, or a password made without --camera under another device name";
 
 /// Give a desktop or a phone its own WebDAV password
 #[derive(Debug, clap::Subcommand)]
@@ -77,6 +79,9 @@ async fn create(context: &Context, input: &PasswordCreateInput) -> Outcome {
     context.out.show(&created, || in_words(&created, address.as_ref()))?;
     if created.is_replacement {
         context.out.note(&format!("the earlier password of {} no longer works", input.device));
+    }
+    if created.folder.is_some() {
+        context.out.note(ONLY_UPLOADS);
     }
     if let Some(advice) = &created.advice {
         context.out.note(&printable(advice));

@@ -16,6 +16,7 @@ use althing_capsules::{
 };
 use althing_client::{Endpoint, Token};
 use althing_node::api::address::ADDRESS_SHOW;
+use althing_operations::text::shell_word;
 use althing_protocol::{Cause, PublicKey, SYS};
 use std::{path::PathBuf, time::Duration};
 
@@ -144,11 +145,28 @@ async fn list(context: &Context, path: String) -> Outcome {
             .column("POSITIONS", |link| if link.positions { "shown" } else { "removed" })
             .column("EXPIRES", |link| link.ends_us.map_or_else(|| "never".to_owned(), time))
             .or("nothing is shared")
-    })
+    })?;
+    for link in output.links.iter().filter(|link| link.needs_permission) {
+        context.out.note(&printable(&how_to_resume(link)));
+    }
+    Ok(())
+}
+
+fn how_to_resume(link: &SharedLink) -> String {
+    let paths = Vec::from_iter(link.former_paths.iter().map(String::as_str));
+    format!(
+        "link {} works again once an owner runs: althing share allow {} {}",
+        link.id,
+        shell_word(link.creator.as_deref().unwrap_or("NAME")),
+        shell_word(common_folder(&paths))
+    )
 }
 
 fn contents(link: &SharedLink) -> String {
     match summary(&link.former_paths) {
+        Some(former) if link.needs_permission => {
+            format!("nothing (its creator may not share {former})")
+        }
         Some(former) => format!("nothing any more (was {former})"),
         None if link.has_ended => "nothing any more".into(),
         None => summary(&link.paths).unwrap_or_else(|| "private files".into()),

@@ -74,6 +74,12 @@ impl Phone {
             || capsules.receipts_of_client(&self.client, selection).await?.is_some())
     }
 
+    pub(crate) async fn has_sent_photos(&self) -> Result<bool> {
+        let selection =
+            Selection { prefix: self.folder.to_string(), limit: 1, ..Selection::default() };
+        Ok(self.drive.capsules.receipts_of_client(&self.client, selection).await?.is_some())
+    }
+
     pub(crate) async fn list(&self, selection: Selection) -> Result<Page> {
         let Drive { capsules, context, .. } = &self.drive;
         let listing = capsules.list(context, selection.clone()).await?;

@@ -68,9 +68,14 @@ pub(crate) async fn put(drive: &Drive, put: Put<'_>, editor: &Editor<'_>) -> Res
         revision = Some(index);
         evidence = Some(Evidence::Edited);
     }
-    if let Some(evidence) = evidence
-        && editor.is_edit(path, Replacement::Put(beginning)).boxed().await
-    {
+    let new = Replacement::Put(beginning);
+    let is_edit = match evidence {
+        Some(_) => editor.is_edit(path, new).boxed().await,
+        None => editor.is_plain_edit(path, new).boxed().await,
+    };
+    if is_edit {
+        // A plain put may be a copy too, so it hands on no more links than one under a lock.
+        let evidence = evidence.unwrap_or(Evidence::Locked);
         change = capsules.as_save(context, change, path, evidence).await?;
     }
     let delivery = Delivery { if_revision: revision, ..Delivery::default() };

@@ -59,7 +59,8 @@ pub fn is_temporary(path: &str) -> bool {
 pub fn is_draft_of(path: &str, document: &str) -> bool {
     // Excel's drafts may have no extension.
     let is_from_excel = is_hex_id(split(path).1) && split(document).1.contains(".xls");
-    ((is_temporary(path) || is_from_excel) && is_beside(path, document))
+    ((is_temporary(path) || is_from_excel || is_from_sed(split(path).1))
+        && is_beside(path, document))
         || is_backup_of(path, document)
 }
 
@@ -98,6 +99,15 @@ fn is_safe_save(name: &str) -> bool {
         || name.starts_with("(A Document Being Saved By ")
 }
 
+/// `sed -i` writes to a name like `sedAbC123`. Words such as `sediments` do not count.
+fn is_from_sed(name: &str) -> bool {
+    name.strip_prefix("sed").is_some_and(|id| {
+        id.len() == 6
+            && id.bytes().all(|byte| byte.is_ascii_alphanumeric())
+            && !id.bytes().all(|byte| byte.is_ascii_lowercase())
+    })
+}
+
 /// Whether `text` looks like a random 32-bit number.
 fn is_hex_id(text: &str) -> bool {
     (6..=8).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -118,6 +128,7 @@ mod tests {
             assert!(is_backup_of(path, "/d/a") && is_draft_of(path, "/d/a"), "{path}");
         }
         assert!(is_draft_of("/d/a.tmp", "/d/a") && !is_backup_of("/d/a.tmp", "/d/a"));
+        assert!(is_draft_of("/d/sedAbC123", "/d/a") && !is_draft_of("/d/sediments", "/d/a"));
         for path in ["/d/b~", "/d/a.bak", "/d/a.part", "/e/a.tmp", "/d/a.sb-old", "/d/20260101"] {
             assert!(!is_draft_of(path, "/d/a"), "{path}");
         }

@@ -15,7 +15,7 @@ use crate::prelude::*;
 use althing_capsules::{api::Spelling, path::composed};
 use althing_operations::{presets::ReadyMade, text::shell_word};
 use althing_protocol::{
-    SYS,
+    Cause, SYS,
     grant::{NOBODY, OPENED, PAST},
     is_prefix, prefix, sys,
     v1::Grant,
@@ -58,9 +58,38 @@ pub(crate) enum Command {
     },
 }
 
+impl Command {
+    /// The command as one would type it.
+    fn line(&self) -> String {
+        match self {
+            Self::Add { path, holders } => {
+                let holders = Vec::from_iter(holders.iter().map(|holder| shell_word(holder)));
+                format!("althing private add {} {}", shell_word(path), holders.join(" "))
+            }
+            Self::Remove { path, holder } => {
+                format!("althing private remove {} {}", shell_word(path), shell_word(holder))
+            }
+            Self::List => "althing private list".into(),
+            Self::Open { path } => opener(path),
+        }
+    }
+}
+
+/// Replaces the usual advice, to grant what is missing, which here would make the caller an owner.
+fn refer_to_owner(error: Error, line: &str) -> Error {
+    if !error.is(Cause::MissingGrant) {
+        return error;
+    }
+    error.reworded(format!(
+        "private folders: only an owner manages them; ask an owner to run: {line}"
+    ))
+}
+
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
-    let rights = Rights::of(&remote).await?;
+    let line = command.line();
+    let refer = |error| refer_to_owner(error, &line);
+    let rights = Rights::of(&remote).await.map_err(refer)?;
     let names = Names::of(&remote).await;
     let now_us = lifetime::now_us(&remote).await;
     let (path, mut notes) = match command {
@@ -70,7 +99,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             // Afterwards, the caller may no longer see the files.
             let typos = super::token::guest::empty_paths(&remote, &path, None).await;
             for path in twins.iter().chain([&path]) {
-                add(&remote, &rights, &names, path, &holders).await?;
+                add(&remote, &rights, &names, path, &holders).await.map_err(refer)?;
             }
             let mut notes = vec![format!("{path} is private, until: {}", opener(&path))];
             notes.extend(holders.iter().filter_map(|holder| doubts::of_subject(&names, holder)));
@@ -88,12 +117,12 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         }
         Command::Remove { path, holder } => {
             let path = grant::spelling(&remote, folder(&path)?).await?.path;
-            let notes = remove(&remote, &rights, &names, &path, &holder).await?;
+            let notes = remove(&remote, &rights, &names, &path, &holder).await.map_err(refer)?;
             (path, notes)
         }
         Command::Open { path } => {
             let path = grant::spelling(&remote, path).await?.path;
-            let path = open(&remote, &rights, &path, now_us).await?;
+            let path = open(&remote, &rights, &path, now_us).await.map_err(refer)?;
             let note = format!(
                 "{path} is open; its trash and its earlier values stay hidden from new readers"
             );

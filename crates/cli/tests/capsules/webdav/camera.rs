@@ -1,5 +1,6 @@
 //! Tests a phone's backup, with rclone as its app.
 
+use super::device::Device;
 use crate::camera::{AS_ANN, photos, tidy, with_roll};
 use althing_harness::House;
 use std::{fs, process::Command};
@@ -109,4 +110,18 @@ fn a_phone_that_compares_only_names_still_sends_its_photos() {
     assert_eq!(photos(&house), ["kept (2).jpg", "kept.jpg"]);
     assert_eq!(tablet.rclone("lsf --files-only :webdav:"), "kept.jpg\n");
     assert_eq!(tablet.rclone("cat :webdav:kept.jpg"), "from the tablet");
+}
+
+#[test]
+fn a_new_phone_cannot_mistake_dot_files_for_a_restore() {
+    let house = with_roll();
+    let setup = format!("{AS_ANN} password new pixel --camera /photos/cam --shared");
+    assert!(house.run(&setup).err.contains("to get photos back"));
+    let made = house.json(&format!("{setup} --same-phone"));
+    let phone = Device::signing_in(&house.user, "ann", made["password"].as_str().unwrap());
+    house.put("/photos/cam/.nomedia", "");
+    let reply = phone.send("GET /photos/cam/.nomedia", &[], "");
+    assert!(reply.status == 403 && reply.body.contains("to restore photos"), "{}", reply.body);
+    phone.does("PUT /photos/cam/a.jpg", &[], "photo");
+    phone.does("GET /photos/cam/.nomedia", &[], "");
 }

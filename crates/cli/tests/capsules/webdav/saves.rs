@@ -12,7 +12,9 @@ const PHOTO: &[u8] = include_bytes!("../media/1965.jpg");
 const ORIGINAL: &str = "The tax return is due at the end of May.";
 
 /// `@` stands for the document's folder. `EMPTY` is a put without a body.
-const SAVES: [(&str, &str); 7] = [
+const SAVES: [(&str, &str); 9] = [
+    ("append", "PUT @/a.txt"),
+    ("sed", "PUT @/sedAbC123; DELETE @/a.txt; MOVE @/sedAbC123 @/a.txt"),
     ("explorer", "LOCK @/a.txt; PUT @/a.txt; UNLOCK @/a.txt"),
     ("finder", "LOCK @/a.txt; EMPTY @/a.txt; PUT @/a.txt; UNLOCK @/a.txt"),
     (
@@ -136,7 +138,6 @@ fn a_link_never_shows_another_photo_or_a_file_that_merely_took_the_name() {
     let (house, ann) = house_with_ann();
     let photos = SAVES.map(|(_, steps)| ("a.jpg", steps));
     let documents = [
-        "PUT @/a.txt",
         "PUT @/b.txt; MOVE @/b.txt @/a.txt",
         "DELETE @/a.txt; LOCK @/a.txt; PUT @/a.txt",
         "DELETE @/a.txt; PUT @/b.tmp; MOVE @/b.tmp @/a.txt",
@@ -253,4 +254,13 @@ fn the_old_version_outlives_a_broken_save() {
     replay(&ann, "MOVE /d/b.txt /d/~WRL0001.tmp; DELETE /d/~WRL0001.tmp", "");
     house.says("file undelete /d/b.txt");
     assert_eq!(house.says("file get /d/b.txt"), "only copy");
+}
+
+#[test]
+fn a_device_that_only_uploads_keeps_no_link() {
+    let (house, ann) = house_with_ann();
+    replay(&ann, "MKCOL /d; PUT /d/a.txt", ORIGINAL);
+    share(&house, "/d/a.txt");
+    replay(&ann, "PUT /d/a.txt", &edited("another"));
+    assert_eq!(guest_reads(&house, "/d/a.txt"), None);
 }

@@ -283,3 +283,24 @@ fn revoking_a_key_names_the_links_that_end() {
     assert!(notes.contains("/ben/a") && !notes.contains("/photos"), "{notes}");
     assert!(!home.can_open("link", "/ben/a"));
 }
+
+#[test]
+fn a_member_is_told_what_to_ask_an_owner_for() {
+    let home = Home::new();
+    home.token("ann", "--role household");
+    home.file("/papers/c.txt", "contract");
+    home.does("share allow ann /papers");
+    home.does("as ann share new /papers/c.txt --out link");
+    home.does("file mv /papers /archive/papers");
+    let listed = home.run("share list");
+    assert!(listed.out.contains("may not share /archive/papers/c.txt)"), "{listed:?}");
+    assert!(listed.err.contains("share allow ann /archive/papers"), "{listed:?}");
+    home.does("share allow ann /archive/papers");
+    home.does("as link file get /archive/papers/c.txt");
+
+    let line = "private add /home/ann ann";
+    let advice = format!("ask an owner to run: althing {line}");
+    home.refuses(&format!("as ann {line}"), &advice);
+    home.does("grant ann sys/grants|roles");
+    home.refuses(&format!("as ann {line}"), &advice);
+}

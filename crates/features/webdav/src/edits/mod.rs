@@ -30,6 +30,8 @@ const OPEN_MAX: Duration = Duration::from_hours(7 * 24);
 #[derive(Default)]
 pub(crate) struct Edits {
     reads: Recent<Read, RECENT_FILES_MAX>,
+    /// When each was last fetched. Unlike `reads`, this leaves out what a device has only written.
+    downloads: Recent<Instant, RECENT_FILES_MAX>,
     locks: Recent<Lock, RECENT_NOTES_MAX>,
     /// When each was created.
     lock_files: Recent<Instant, RECENT_NOTES_MAX>,
@@ -66,7 +68,12 @@ impl<'a> Editor<'a> {
         self.edits.reads.get(self.subject(path)).filter(|read| read.at.elapsed() < OPEN_MAX)
     }
 
-    pub(crate) fn note_read(&self, path: &str) {
+    pub(crate) fn note_download(&self, path: &str) {
+        self.edits.downloads.insert(self.subject(path), Instant::now());
+        self.note_read(path);
+    }
+
+    fn note_read(&self, path: &str) {
         let lock_file = self
             .last_read(path)
             .and_then(|read| lock_files(path).iter().find_map(|file| self.opened_with(file, read)));
@@ -112,6 +119,18 @@ impl<'a> Editor<'a> {
         if emptied.is_none() && self.holds_open(path, read).await {
             return true;
         }
+        self.text_survives(path, new).await
+    }
+
+    /// As [`Self::is_edit`], for a put without a lock or a condition. A device that only uploads edits nothing, however
+    /// alike its files are.
+    pub(crate) async fn is_plain_edit(&self, path: &str, new: Replacement<'_>) -> bool {
+        let download = self.edits.downloads.get(self.subject(path));
+        download.is_some_and(|at| at.elapsed() < OPEN_MAX) && self.text_survives(path, new).await
+    }
+
+    async fn text_survives(&self, path: &str, new: Replacement<'_>) -> bool {
+        let emptied = self.edits.emptied.get(self.subject(path));
         let Some(old) = self.beginning_of(path).await else { return false };
         let sample = if old.is_empty() { emptied } else { Sample::of(&old) };
         let Some(sample) = sample else { return false };

@@ -59,14 +59,15 @@ impl Files {
     }
 
     /// Refuses a phone. It sees only what it has sent, so a restore would look complete and be partial.
-    pub(crate) fn begin_download(&self, path: &str) -> Result<()> {
-        if self.phone.is_none() {
-            self.editor().note_read(path);
+    pub(crate) async fn begin_download(&self, path: &str) -> Result<()> {
+        let Some(phone) = &self.phone else {
+            self.editor().note_download(path);
             return Ok(());
-        }
+        };
         let last = self.device.activity.uploads.get(Subject::new(&self.device_id(), ""));
         let is_test = last.is_some_and(|it| it.path == path && it.at.elapsed() < READ_BACK_MAX);
-        if is_test || is_transient(path) {
+        // Apps keep their state in dot files. But a new phone sees nothing else, so its restore must fail on them.
+        if is_test || (is_transient(path) && phone.has_sent_photos().await?) {
             return Ok(());
         }
         Err(Error::denied(format!(

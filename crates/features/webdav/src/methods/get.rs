@@ -22,7 +22,7 @@ pub(crate) async fn get(mut call: Call, permit: OwnedSemaphorePermit) -> Answer<
     }
     let method = std::mem::replace(&mut call.head.method, Method::HEAD);
     if method == Method::GET {
-        call.files.begin_download(&call.place.path)?;
+        call.files.begin_download(&call.place.path).await?;
     }
     drop_unsafe_shortcuts(&mut call.head, entry.modified);
     let (mut head, _) = call.ask(&call.snapshot(), String::new()).await?.into_parts();

@@ -115,6 +115,9 @@ pub struct SharedLink {
     pub former_paths: Visible<String>,
     /// Whether it shows nothing any more.
     pub has_ended: bool,
+    /// Whether `former_paths` still exist, and would be shown again if its creator were allowed to share them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_permission: bool,
     /// Whether the guest sees where photos and videos were taken.
     pub positions: bool,
     /// When it expires, in microseconds since the Unix epoch.

@@ -5,6 +5,7 @@ use super::{
     adopt::token_name,
     item::Item,
     links::{State, common_folder},
+    mounted::unless_broken,
     record::{Edit, LinkRecord, Terms},
 };
 use crate::{
@@ -112,6 +113,13 @@ fn may_revoke(context: &Context, terms: Option<&Terms>) -> bool {
         || may(context, "revoke", "")
 }
 
+/// What a link showed before it ended.
+#[derive(Default)]
+struct Former {
+    paths: BTreeSet<String>,
+    needs_permission: bool,
+}
+
 impl State<'_> {
     /// Checks that the caller may share `path`, and identifies what is there.
     fn share(&self, context: &Context, path: &str, input: &ShareCreateInput) -> Result<Item> {
@@ -164,6 +172,31 @@ impl State<'_> {
         )))
     }
 
+    /// After a move, the record has both paths of an item, so those that still exist take precedence.
+    fn former(&self, key: &PublicKey, creator: Option<PublicKey>) -> Result<Former> {
+        let link = self.link(key)?;
+        let mut former = Former::default();
+        for item in &link.items {
+            if unless_broken(self.witness(item))?.flatten().is_some() {
+                former.paths.insert(item.path.clone());
+                former.needs_permission |= !self.is_hidden(item)
+                    && creator.is_some_and(|it| self.lacks_only_permission(&it, &item.path));
+            }
+        }
+        if former.paths.is_empty() {
+            former.paths = link.last_paths();
+        }
+        Ok(former)
+    }
+
+    fn lacks_only_permission(&self, creator: &PublicKey, path: &str) -> bool {
+        let may = |method| self.grants.allows(creator, &need(method, path), self.now_us);
+        self.grants.names(creator, self.now_us)
+            && may("get")
+            && may("list")
+            && !self.may_share(creator, path)
+    }
+
     /// Describes a link, if it concerns `folder`.
     fn describe(
         &self,
@@ -194,12 +227,14 @@ impl State<'_> {
         let ends_us = terms.map(|terms| terms.ends_us).or_else(|| self.grants.ends_us(key));
         let creator = terms.and_then(|terms| terms.creator.parse().ok());
         let mut former =
-            if shown.is_empty() { self.link(key)?.last_paths() } else { BTreeSet::new() };
-        former.retain(|path| check.may_get(path));
+            if shown.is_empty() { self.former(key, creator)? } else { Former::default() };
+        former.paths.retain(|path| check.may_get(path));
+        let former_paths = check.filter(former.paths, String::clone);
         Ok((is_listed && !has_expired).then(|| SharedLink {
             id: id_of(key),
             paths,
-            former_paths: check.filter(former, String::clone),
+            needs_permission: former.needs_permission && !former_paths.is_empty(),
+            former_paths,
             has_ended: shown.is_empty(),
             positions: shown.iter().any(|it| Positions::of(&it.grant) == Positions::Shown),
             ends_us: ends_us.filter(|us| *us > 0),

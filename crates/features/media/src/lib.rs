@@ -31,6 +31,7 @@ mod thumbnails;
 mod timeline;
 
 pub use althing_media_kinds::MediaKind;
+pub use companions::CompanionNames;
 pub use dates::{ExportedXmp, XMP_SUFFIXES, xmp_paths};
 pub use item::file_time;
 pub use period::Period;

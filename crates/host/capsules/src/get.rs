@@ -228,7 +228,14 @@ impl Capsules {
     pub async fn open(self: &Arc<Self>, context: &Context, path: &str, raw: bool) -> Result<Found> {
         let path = FilePath::parse(path)?;
         context.allow(&need("get", &path)).await?;
+        let caller = context.clone();
         let looked = self.inspect(context.read, move |this, view| {
+            if this.is_withheld(&caller, view, &path)? {
+                return Err(Error::not_found(format!(
+                    "file {path}: a link shows no preview folders, and no sidecar without its photo; ask for a \
+                     link to this file"
+                )));
+            }
             let live = mount::of(view, &path)?.and_then(|mount| mount::live(&mount, &path));
 
             let is_unversioned = Versioning::of_folder(view, path.top_folder())?.is_none();

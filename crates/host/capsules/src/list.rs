@@ -192,6 +192,7 @@ impl Capsules {
             let Some(clearance) = check.present(item).or_else(leads_to_chosen) else { continue };
             if item <= last.as_deref().unwrap_or(after)
                 || live.is_some_and(|live| check.present(live).is_none())
+                || self.is_withheld_from(&rights, view, item)?
             {
                 continue;
             }

@@ -62,25 +62,28 @@ impl MediaKind {
 
 /// Whether `path` is a thumbnail, a deleted file or an unfinished one that a NAS, phone or desktop keeps among photos.
 pub fn is_clutter(path: &str) -> bool {
-    const FOLDERS: [&str; 13] = [
-        "@eadir",
+    const FOLDERS: [&str; 9] = [
         "#recycle",
         "#snapshot",
         "@recycle",
-        "@__thumb",
-        ".@__thumb",
         "$recycle.bin",
         ".appledouble",
         ".dtrash",
         ".stversions",
-        ".thumbnails",
         ".trash",
         ".trashes",
     ];
     const PREFIXES: [&str; 3] = [".pending-", ".trash-", ".trashed-"];
     path.to_ascii_lowercase().split('/').any(|name| {
         FOLDERS.contains(&name) || PREFIXES.iter().any(|prefix| name.starts_with(prefix))
-    }) || litter::is_temporary(path)
+    }) || is_in_preview_folder(path)
+        || litter::is_temporary(path)
+}
+
+/// Whether `path` is, or lies in, a folder where a NAS or a phone keeps previews.
+pub fn is_in_preview_folder(path: &str) -> bool {
+    const FOLDERS: [&str; 4] = ["@eaDir", "@__thumb", ".@__thumb", ".thumbnails"];
+    path.split('/').any(|name| FOLDERS.iter().any(|folder| name.eq_ignore_ascii_case(folder)))
 }
 
 /// On memory cards and network shares, macOS keeps the attributes of `a.jpg` in a file called `._a.jpg`.

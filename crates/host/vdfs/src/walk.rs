@@ -72,6 +72,10 @@ impl Walk {
                 start = key_after_hidden(key);
                 continue;
             };
+            if capsules.is_withheld(context, view, self.subfolder(path).unwrap_or(path))? {
+                start = self.behind(path);
+                continue;
+            }
             let is_full =
                 page.entries.len() + page.folders.len() == limit || bytes > PAGE_BYTES_MAX;
             if is_full || (looks > PAGE_LOOKS_MAX && last.is_some()) {

@@ -1,5 +1,6 @@
 //! `althing private`: manages private folders, where grants on parent folders do not apply.
 
+mod photo;
 mod reservation;
 pub(super) mod slips;
 
@@ -96,6 +97,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::List => return list(context, &rights, &names, now_us),
         Command::Add { path, holders } => {
             let Spelling { path, twins } = grant::spelling(&remote, folder(&path)?).await?;
+            photo::check_has_no_companions(&remote, &path).await?;
             // Afterwards, the caller may no longer see the files.
             let typos = super::token::guest::empty_paths(&remote, &path, None).await;
             for path in twins.iter().chain([&path]) {

@@ -66,7 +66,8 @@ fn xmp_file_dates_neither_other_copies_nor_a_later_picture() {
     house.soon("media date /mine/a.jpg", BY_XMP);
     house.ends("media date /ours/a.jpg", 0, PHOTO_DATE);
 
-    house.says("file mv /mine/a.jpg /mine/b.jpg");
+    // Unlike `file mv`, this leaves the XMP file behind.
+    house.says(r#"ops call action:capsule.move.v1 '{"from": "/mine/a.jpg", "to": "/mine/b.jpg"}'"#);
     house.ends("media date /mine/b.jpg", 0, BY_XMP);
     house.put("/mine/a.jpg", HEIC);
     house.soon("media date /mine/a.jpg", HEIC_DATE);

@@ -66,7 +66,7 @@ fn companions_replace_nothing_and_may_be_moved_again() {
     assert_private(&house, "@eaDir/a.jpg/XL.jpg", "@eaDir/a.jpg/XL.jpg");
 
     house.says(&format!("{ANN} file mv /home/ann/a.jpg /nas/"));
-    assert_eq!(house.paths("/nas/"), ["/nas/a.jpg"]);
+    assert_eq!(house.paths("/nas/"), ["/nas/@eaDir/a.jpg/XL.jpg", "/nas/a.jpg", "/nas/a.xmp"]);
 }
 
 #[test]
@@ -84,13 +84,13 @@ fn videos_and_raw_files_follow_only_on_evidence() {
 }
 
 #[test]
-fn companions_follow_between_private_folders_if_a_reader_is_lost() {
+fn companions_follow_between_private_folders() {
     let house = household();
     house.says("private add /parents ann local");
     put_all(&house, "/parents", &["a.jpg", "a.xmp", "b.jpg", "b.xmp"]);
     house.says(&format!("{ANN} file mv /parents/a.jpg /home/ann/"));
     house.says(&format!("{ANN} file mv /parents/b.jpg /parents/c.jpg"));
-    assert_eq!(house.paths("/parents/"), ["/parents/b.xmp", "/parents/c.jpg"]);
+    assert_eq!(house.paths("/parents/"), ["/parents/c.jpg", "/parents/c.xmp"]);
     assert_private(&house, "a.xmp", "a.xmp");
 }
 

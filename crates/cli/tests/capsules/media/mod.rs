@@ -2,6 +2,7 @@
 
 mod corrections;
 mod dates;
+mod following;
 mod hidden_versions;
 mod hiding;
 mod thumbnails;

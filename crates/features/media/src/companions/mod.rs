@@ -3,6 +3,7 @@
 
 mod names;
 
+pub use names::CompanionNames;
 pub(crate) use names::preview_folder;
 
 use crate::{Media, MediaKind, dates, media_file::MediaFile, pair};
@@ -77,6 +78,14 @@ impl CompanionFinder for Media {
         routes(self, context, photo).boxed()
     }
 
+    fn own_routes<'a>(
+        &'a self,
+        context: &'a Context,
+        photo: &'a Route,
+    ) -> BoxFuture<'a, Result<Vec<Route>>> {
+        own_routes(self, context, photo).boxed()
+    }
+
     fn preview_caches(&self, path: &str) -> Vec<String> {
         names::preview_caches(path)
     }
@@ -99,16 +108,7 @@ async fn routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<R
     }
     let mut destinations = BTreeMap::new();
     for part in parts {
-        for path in describing_paths(&part.from) {
-            let to = beside(&part, &path);
-            destinations.insert(path, to);
-        }
-        destinations.extend(system_paths(&part.from).into_iter().zip(system_paths(&part.to)));
-        let previews = preview_folder(&part.from);
-        for path in media.capsules.paths_starting_with(context, &previews).await? {
-            let to = path.replacen(&previews, &preview_folder(&part.to), 1);
-            destinations.insert(path, to);
-        }
+        destinations.extend(named_after(media, context, &part).await?);
         if let Some(path) = processed_path(&part.from) {
             // Among the previews, it stays out of the timeline.
             destinations.insert(path, format!("{}processed.jpg", preview_folder(&part.to)));
@@ -116,6 +116,43 @@ async fn routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<R
         destinations.insert(part.from, part.to);
     }
     destinations.remove(&photo.from);
+    existing(media, destinations).await
+}
+
+async fn own_routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<Route>> {
+    let has_namesake =
+        namesakes(media, context, &photo.from).await?.iter().any(|it| *it != photo.from);
+    let mut destinations = named_after(media, context, photo).await?;
+    // Finder moves this one itself, and fails if it is gone.
+    destinations.remove(&names::attribute_file(&photo.from));
+    destinations.retain(|path, _| {
+        names::photo_of(path)
+            .is_some_and(|it| it == photo.from || (it.ends_with('.') && !has_namesake))
+    });
+    existing(media, destinations).await
+}
+
+/// Maps the paths that the previews and sidecars of a file may have to their new paths.
+async fn named_after(
+    media: &Media,
+    context: &Context,
+    file: &Route,
+) -> Result<BTreeMap<String, String>> {
+    let mut destinations = BTreeMap::new();
+    for path in describing_paths(&file.from) {
+        let to = beside(file, &path);
+        destinations.insert(path, to);
+    }
+    destinations.extend(system_paths(&file.from).into_iter().zip(system_paths(&file.to)));
+    let previews = preview_folder(&file.from);
+    for path in media.capsules.paths_starting_with(context, &previews).await? {
+        let to = path.replacen(&previews, &preview_folder(&file.to), 1);
+        destinations.insert(path, to);
+    }
+    Ok(destinations)
+}
+
+async fn existing(media: &Media, destinations: BTreeMap<String, String>) -> Result<Vec<Route>> {
     let present = media.capsules.inspect(Freshness::Local, move |capsules, view| {
         let mut routes = Vec::new();
         for (from, to) in destinations {

@@ -17,6 +17,44 @@ const NAME_PREFIXES: [&str; 7] = [
 /// What Synology's attribute files in `@eaDir` have after the photo's name.
 const SYNOLOGY_SUFFIXES: [&str; 2] = ["@SynoEAStream", "@SynoResource"];
 
+/// The names that the companions of one photo may have.
+pub struct CompanionNames<'a> {
+    photo: &'a str,
+    stem: &'a str,
+    files: Vec<String>,
+}
+
+impl<'a> CompanionNames<'a> {
+    /// Returns `None` unless `photo` is named like a photo or video.
+    pub fn of(photo: &'a str) -> Option<Self> {
+        let stem = pair::stem(photo)?;
+        let mut files = [system_paths(photo), describing_paths(photo)].concat();
+        files.extend(processed_path(photo));
+        Some(Self { photo, stem, files })
+    }
+
+    /// Returns the prefixes to list in order to find them all.
+    pub fn prefixes(&self) -> Vec<String> {
+        let namesakes = format!("{}.", self.stem);
+        let mut prefixes = vec![preview_folder(self.photo), namesakes.clone()];
+        prefixes.extend(self.files.iter().filter(|it| !it.starts_with(&namesakes)).cloned());
+        prefixes
+    }
+
+    /// Whether `path` is one of them.
+    pub fn contains(&self, path: &str) -> bool {
+        self.files.iter().any(|file| file == path)
+            || path.starts_with(&preview_folder(self.photo))
+            || (pair::stem(path) == Some(self.stem) && pair::may_follow(self.photo, path))
+    }
+}
+
+/// Returns where macOS keeps the attributes of `file` on a network drive.
+pub(super) fn attribute_file(file: &str) -> String {
+    let (folder, name) = split_name(file);
+    format!("{folder}/._{name}")
+}
+
 /// Returns the new path for a file in the photo's folder. If it is named after the photo, it is renamed with it.
 pub(super) fn beside(photo: &Route, path: &str) -> String {
     if let Some(rest) = path.strip_prefix(&photo.from) {

@@ -14,6 +14,10 @@ use futures::FutureExt;
 use http::{HeaderValue, StatusCode};
 
 pub(crate) async fn transfer(mut call: Call, method: Method) -> Answer<Response> {
+    if method == Method::Move && call.place.entry.is_none() && has_followed(&call).boxed().await? {
+        call.vacate().await;
+        return Ok(reply::written(false));
+    }
     let source = call.entry()?.clone();
     let replace = call.head.may_overwrite()?;
     let mut destination = call.head.destination()?;
@@ -61,6 +65,15 @@ pub(crate) async fn transfer(mut call: Call, method: Method) -> Answer<Response>
         call.vacate().await;
     }
     Ok(reply::written(target.entry.is_some()))
+}
+
+/// Whether the client listed the source before it followed its photo to this very destination.
+async fn has_followed(call: &Call) -> Result<bool> {
+    let Ok(destination) = call.head.destination() else { return Ok(false) };
+    let Ok(target) = call.files.locate(&destination).await else { return Ok(false) };
+    let drive = &call.files.local;
+    let file = drive.capsules.begin_move(&drive.context, &call.place.path, &target.path).await?;
+    Ok(file.done_at().await?.is_some())
 }
 
 fn check_route(source: &Place, target: &Place) -> Result<()> {

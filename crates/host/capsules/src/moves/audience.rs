@@ -1,6 +1,6 @@
 //! Compares who can read a file before and after a move.
 
-use super::route::Transfer;
+use super::route::{Route, Transfer};
 use crate::{
     Rule,
     access::{GET_RAW, need},
@@ -102,6 +102,22 @@ impl Audiences {
         transfers.iter().any(|Transfer { source, to }| {
             compared.insert([self.innermost_grant(&source.path), self.innermost_grant(to)])
                 && hides(&self.table, &source.path, to, self.now_us)
+        })
+    }
+
+    /// Whether `companion` would gain a reader that its `photo` does not, or lose a privacy that the photo does not.
+    pub(super) fn exposes_more(&self, companion: &Route, photo: &Route) -> bool {
+        let folders = |it: &Route| [self.private_folder(&it.from), self.private_folder(&it.to)];
+        let [old, new] = folders(companion);
+        if old.is_some() && old != new && [old, new] != folders(photo) {
+            return true;
+        }
+        self.table.subjects().any(|subject| {
+            ["get", "list", GET_RAW].into_iter().any(|method| {
+                let may = |path: &str| self.table.allows(subject, &need(method, path), self.now_us);
+                let gains = |route: &Route| may(&route.to) && !may(&route.from);
+                gains(companion) && !gains(photo)
+            })
         })
     }
 

@@ -17,6 +17,13 @@ pub trait CompanionFinder: Send + Sync {
         photo: &'a Route,
     ) -> BoxFuture<'a, Result<Vec<Route>>>;
 
+    /// Like [`Self::routes`], but only for the previews and sidecars that belong to no other file. Reads no content.
+    fn own_routes<'a>(
+        &'a self,
+        context: &'a Context,
+        photo: &'a Route,
+    ) -> BoxFuture<'a, Result<Vec<Route>>>;
+
     /// Returns the folders that may have previews of the photo or folder at `path`, which cannot follow it.
     fn preview_caches(&self, path: &str) -> Vec<String>;
 

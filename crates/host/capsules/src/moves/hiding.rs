@@ -32,11 +32,11 @@ pub(crate) struct HidingState {
 }
 
 impl HidingState {
-    pub(super) fn finder(&self) -> Option<Arc<dyn CompanionFinder>> {
+    pub(crate) fn finder(&self) -> Option<Arc<dyn CompanionFinder>> {
         self.finder.get().and_then(Weak::upgrade)
     }
 
-    fn turn_of(&self, caller: PublicKey) -> Arc<RwLock<()>> {
+    pub(super) fn turn_of(&self, caller: PublicKey) -> Arc<RwLock<()>> {
         let mut turns = self.turns.lock();
         turns.retain(|_, turn| Arc::strong_count(turn) > 1);
         Arc::clone(turns.entry(caller).or_default())
@@ -45,13 +45,13 @@ impl HidingState {
 
 /// One file's move or deletion, which may hide it. Keep this until the change is committed.
 pub struct FileMove {
-    capsules: Arc<Capsules>,
-    context: Context,
+    pub(super) capsules: Arc<Capsules>,
+    pub(super) context: Context,
     /// `None` for a delete that hides no photo.
-    route: Option<Route>,
-    _turn: Option<OwnedRwLockWriteGuard<()>>,
+    pub(super) route: Option<Route>,
+    pub(super) turn: Option<OwnedRwLockWriteGuard<()>>,
     /// Ordinary deletes run together, but not while a photo takes their files along.
-    _shared_turn: Option<OwnedRwLockReadGuard<()>>,
+    pub(super) shared_turn: Option<OwnedRwLockReadGuard<()>>,
 }
 
 /// A change that also moves a photo's companions.
@@ -86,8 +86,8 @@ impl Capsules {
             capsules: Arc::clone(self),
             context,
             route: Some(route),
-            _turn: turn,
-            _shared_turn: None,
+            turn,
+            shared_turn: None,
         })
     }
 
@@ -111,8 +111,8 @@ impl Capsules {
             capsules: Arc::clone(self),
             context: context.clone(),
             route: None,
-            _turn: None,
-            _shared_turn: Some(turn),
+            turn: None,
+            shared_turn: Some(turn),
         }))
     }
 
@@ -240,7 +240,7 @@ impl FileMove {
     }
 
     /// Never replaces a file: if another one is at `wanted`, the companion gets a numbered name.
-    async fn move_companion(
+    pub(super) async fn move_companion(
         &self,
         finder: &dyn CompanionFinder,
         file: &Found,

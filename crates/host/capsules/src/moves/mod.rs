@@ -6,6 +6,7 @@
 //!   check      predicts what a move would replace and expose
 //!   step       moves the files that fit into one transaction
 //!   hiding     takes a photo's companions along into a private folder, or refuses to hide it
+//!   following  takes its own previews and sidecars along in any other move
 //!   finder     asks the media feature for those companions
 //!   copies     recognises a move by copy and delete
 //!   late       refuses companions that arrive after their photo was hidden
@@ -18,6 +19,7 @@ mod audience;
 mod check;
 pub(crate) mod copies;
 mod finder;
+mod following;
 mod hiding;
 pub(crate) mod late;
 mod recent;

@@ -53,7 +53,7 @@ pub struct MoveInput {
 /// One transaction of a move.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct MoveStep {
-    /// The old paths of the moved files, including those that follow a photo into a private folder.
+    /// The old paths of the moved files, including those that follow a photo.
     pub paths: Vec<String>,
     /// Their total size.
     pub bytes: u64,
@@ -100,7 +100,8 @@ impl Capsules {
         // A folder contains the companions of its photos.
         let mut single = None;
         if !route.is_folder() {
-            let file = self.begin_move(context, &route.from, &route.to).await?;
+            let mut file = self.begin_move(context, &route.from, &route.to).await?;
+            file.wait_for_related_moves().boxed().await;
             if file.done_at().await?.is_some() {
                 return Ok(MoveStep::default());
             }
@@ -183,7 +184,7 @@ impl Capsules {
             change = change.moving_folder(&route.from, &route.to);
         }
         if let Some(file) = single {
-            let all = file.with_companions(change).await?;
+            let all = file.with_followers(change).boxed().await?;
             change = all.change;
             for companion in all.companions {
                 step.bytes += companion.record.size();
@@ -196,7 +197,7 @@ impl Capsules {
 }
 
 /// Whether two changes can share a transaction.
-fn fit_together(one: &Change, other: &Change) -> bool {
+pub(super) fn fit_together(one: &Change, other: &Change) -> bool {
     let writes = || one.txn.writes.iter().chain(&other.txn.writes);
     let bytes: usize =
         writes().map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len)).sum();

@@ -6,7 +6,7 @@
 //!   manage     creates, lists and revokes links            link       the stored grants of a guest token
 //!   adopt      treats such a token as a link               rights     evaluates a guest's grants
 //!   blanking   strips location metadata on read             mounted    identifies a folder in a mount
-//!   moves      the moves and saves that links follow
+//!   moves      the moves and saves that links follow       withheld   previews and sidecars that guests lack
 //! ```
 //!
 //! A guest's grants are a function of the state. A write that bypasses `follow`, on an older node for example, can
@@ -25,6 +25,7 @@ mod mounted;
 mod moves;
 mod record;
 mod rights;
+mod withheld;
 
 pub(crate) use blanking::{Scans, hides_metadata};
 pub use link::{Link, Positions};

@@ -1,10 +1,10 @@
 //! Evaluates a caller's share link grants: location visibility and selected files.
 
-use super::{BROWSE, Positions, links::may_be_link, names};
+use super::{BROWSE, NO_POSITIONS, POSITIONS, Positions, links::may_be_link, names};
 use crate::{Found, access::need};
 use althing_machine::Subject;
 use althing_operations::Context;
-use althing_protocol::{PublicKey, Result, SYS, v1::Grant};
+use althing_protocol::{PublicKey, Result, SYS, grant::PRESENT, v1::Grant};
 use althing_realm::{GrantTable, Realm};
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ impl Rights {
     }
 
     /// Whether the caller's link has ended since the request was admitted. Its options are then unknown.
-    fn has_lost(&self, path: &str) -> bool {
+    pub(super) fn has_lost(&self, path: &str) -> bool {
         self.is_link && !self.table.allows(&self.key, &need("get", path), self.now_us)
     }
 
@@ -52,6 +52,22 @@ impl Rights {
         let list = need("list", &found.path);
         let allowed = self.table.allow(&self.key, &need("get", &found.path), self.now_us);
         allowed.or_else(|error| self.table.allow(&self.key, &list, self.now_us).or(Err(error)))
+    }
+
+    /// Returns the part of `path` below the nearest shared folder, if the caller reads it only as a guest of that folder.
+    pub(super) fn below_shared_folder<'a>(&self, path: &'a str) -> Option<&'a str> {
+        if !self.is_link {
+            return None;
+        }
+        let get = need("get", path);
+        let mut longest = None;
+        for grant in self.grants().filter(|grant| grant.covers(&get)) {
+            if ![PRESENT, POSITIONS, NO_POSITIONS].iter().any(|option| names(grant, option)) {
+                return None;
+            }
+            longest = longest.max(Some(grant.prefix.len()));
+        }
+        path.get(longest?..).filter(|below| !below.is_empty())
     }
 
     fn hides_positions_at(&self, path: &str) -> bool {

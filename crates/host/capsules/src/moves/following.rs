@@ -1,0 +1,85 @@
+//! In an ordinary move, a photo takes along the files that are its alone. At the old name, nothing would connect them
+//! to the photo when it is hidden later. One that cannot follow stays, and does not stop the move.
+
+use super::{
+    Accompanied, Audiences, CompanionFinder, FileMove, Route, copies::may_write, step::fit_together,
+};
+use crate::{Change, access::may};
+use althing_media_kinds::MediaKind;
+use althing_protocol::Result;
+use althing_realm::Freshness;
+
+impl FileMove {
+    /// Keeps the caller's parallel moves of a photo and of its companions apart. Other moves do not wait.
+    pub(super) async fn wait_for_related_moves(&mut self) {
+        let (Some(route), Some(finder)) = (&self.route, self.capsules.hiding.finder()) else {
+            return;
+        };
+        if self.turn.is_some() {
+            return;
+        }
+        let turn = self.capsules.hiding.turn_of(self.context.caller.key);
+        if finder.photo_of(&route.from).is_some() {
+            self.shared_turn.replace(turn.read_owned().await);
+        } else if self.own_routes(&*finder, route).await.is_ok_and(|it| !it.is_empty()) {
+            self.turn = Some(turn.write_owned().await);
+        }
+    }
+
+    /// Like [`Self::with_companions`], but a photo that is not being hidden takes its own files along too.
+    pub(super) async fn with_followers(&self, change: Change) -> Result<Accompanied> {
+        let Self { capsules, route, .. } = self;
+        let mut all = self.with_companions(change).await?;
+        let (Some(photo), Some(finder)) = (route, capsules.hiding.finder()) else { return Ok(all) };
+        if !capsules.would_hide(&photo.from, &photo.to)?
+            && let Err(error) = self.add_followers(&*finder, photo, &mut all).await
+        {
+            tracing::warn!(kind = %error.kind, "a moved photo's companions could not be looked up");
+        }
+        Ok(all)
+    }
+
+    async fn own_routes(&self, finder: &dyn CompanionFinder, photo: &Route) -> Result<Vec<Route>> {
+        // An editor gives a photo a temporary name while it saves the new content under the old one.
+        if MediaKind::of_name(&photo.from).is_none() || MediaKind::of_name(&photo.to).is_none() {
+            return Ok(Vec::new());
+        }
+        finder.own_routes(&self.context, photo).await
+    }
+
+    async fn add_followers(
+        &self,
+        finder: &dyn CompanionFinder,
+        photo: &Route,
+        all: &mut Accompanied,
+    ) -> Result<()> {
+        let Self { capsules, context, .. } = self;
+        let routes = self.own_routes(finder, photo).await?;
+        if routes.is_empty() {
+            return Ok(());
+        }
+        let audiences =
+            capsules.inspect(Freshness::Local, |this, _| Audiences::of(&this.realm)).await?;
+        for Route { from, to } in routes {
+            let route = Route { from, to: capsules.resolve(context, &to).await? };
+            let Route { from, to } = &route;
+            let is_allowed = may(context, "get", from)
+                && may_write(context, "delete", from)
+                && may_write(context, "put", to);
+            // `a.xmp` keeps its name when `a.jpeg` becomes `a.jpg`.
+            if from == to || !is_allowed || audiences.exposes_more(&route, photo) {
+                continue;
+            }
+            let Some(file) = capsules.records.fetch(context.read, from).await? else { continue };
+            let Ok(moved) = self.move_companion(finder, &file, to, &all.change).await else {
+                continue;
+            };
+            if !fit_together(&all.change, &moved) {
+                break;
+            }
+            all.change = std::mem::take(&mut all.change).and(moved);
+            all.companions.push(file);
+        }
+        Ok(())
+    }
+}

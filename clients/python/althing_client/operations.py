@@ -333,6 +333,10 @@ class Queries:
         """Names the other files that have the same content as these pictures and videos. Requires the grant sys/get at the path that the input gives (paths)."""
         return self._call("query:media.copies.v1", input, read)
 
+    def media_cover(self, input: types.QueryMediaCoverV1Input, read: Read = "linearizable") -> types.QueryMediaCoverV1Output:
+        """Counts the files of a folder and chooses a cover, leaving out its private subfolders. Requires the grant sys/list at the path that the input gives (path)."""
+        return self._call("query:media.cover.v1", input, read)
+
     def media_list(self, input: types.QueryMediaListV1Input | None = None, read: Read = "linearizable") -> types.QueryMediaListV1Output:
         """Lists the pictures and videos in a folder with their dates, a page at a time. Requires the grant sys/list at the path that the input gives (path)."""
         return self._call("query:media.list.v1", input, read)
@@ -1099,6 +1103,10 @@ class Actions:
     def title_set(self, input: types.ActionTitleSetV1Input) -> types.ActionTitleSetV1Output:
         """Names a device or a series. Also names an automation, which requires sys/automation instead, or a person, which requires sys/role_add. The id does not change. Requires the grant sys/put at /readings/ID."""
         return self._call("action:title.set.v1", input)
+
+    def title_set_room(self, input: types.ActionTitleSetRoomV1Input) -> types.ActionTitleSetRoomV1Output:
+        """Puts a device in a room, under which the page shows it. Requires the grant sys/put at /readings/ID."""
+        return self._call("action:title.set_room.v1", input)
 
     def token_create(self, input: types.ActionTokenCreateV1Input) -> types.ActionTokenCreateV1Output:
         """Makes a token that only this node accepts, and a key with which the node signs on its behalf. Requires the grant node/token_create at the path that the input gives (name)."""

@@ -311,6 +311,8 @@ class AppDataUsage(TypedDict):
 class AppListed(TypedDict):
     """An extension that answers web requests."""
 
+    advice: NotRequired[str | None]
+    """What makes the address work, if no member answers for its host."""
     description: str
     """The description in its manifest."""
     is_disabled: NotRequired[bool]
@@ -341,6 +343,8 @@ class AppOpenInput(TypedDict):
 class AppOpened(TypedDict):
     """A sign-in address."""
 
+    advice: NotRequired[str | None]
+    """What makes the address work, if no member answers for its host."""
     url: str
     """Works once, within a minute. Whoever opens it visits the app as the caller."""
 
@@ -1254,6 +1258,13 @@ class Device(TypedDict):
     """Its name."""
 
 
+class DeviceDemanded(TypedDict):
+    """The answer to a demand, which is now stored."""
+
+    overruled: NotRequired[str | None]
+    """A sentence on what overrules the demand, if anything does. Unless withdrawn, the demand may take effect later."""
+
+
 class DeviceInput(TypedDict):
     """Identifies a switch."""
 
@@ -1661,6 +1672,13 @@ class FaultOutput(TypedDict):
     """Name of the device."""
     fault: str | None
     """Its current fault."""
+
+
+class FolderCoverInput(TypedDict):
+    """The folder to describe."""
+
+    path: str
+    """The folder's path."""
 
 
 class FolderListInput(TypedDict):
@@ -2835,6 +2853,8 @@ class ListedModel(TypedDict):
     """The name for `althing models install`."""
     paths: list[str]
     """The paths of the files in the realm."""
+    site: NotRequired[str | None]
+    """The host that the model is downloaded from by default. Older nodes omit it."""
     size: int
     """The total size of the model's files, in bytes."""
 
@@ -3119,7 +3139,7 @@ class MoveCheck(TypedDict):
     files: int
     """The number of files."""
     hides: bool
-    """Whether a file becomes private."""
+    """Whether a file becomes private, or private to fewer readers."""
     merges: bool
     """Whether a folder's new path has files already."""
     taken: list[str]
@@ -3543,9 +3563,11 @@ class PasswordCreateInput(TypedDict):
     camera: NotRequired[bool]
     """Sets up a phone, whose password reaches only its camera folder."""
     device: str
-    """1 to 64 of a-z 0-9 - _. A known device gets a new password, and keeps its camera folder."""
+    """1 to 64 of a-z 0-9 - _. A known device gets a new password."""
     folder: NotRequired[str | None]
     """The camera folder. Default: `/camera/PERSON/DEVICE`, or `/photos/PERSON-DEVICE` if `shared`."""
+    same_phone: NotRequired[bool]
+    """Confirms that this is the phone that had the name before. It keeps its camera folder and its listing."""
     shared: NotRequired[bool]
     """Does not make the camera folder private."""
 
@@ -3553,6 +3575,8 @@ class PasswordCreateInput(TypedDict):
 class PasswordCreated(TypedDict):
     """What to enter on the device."""
 
+    advice: NotRequired[str | None]
+    """How to get an address that survives a failure, if this one depends on a single member."""
     folder: NotRequired[str | None]
     """A phone's camera folder, without a slash at the end."""
     is_private: bool
@@ -3651,6 +3675,10 @@ class PermitInput(TypedDict):
     """The grant applies at this path and below it. Default: everywhere."""
     program: str
     """The program, like `sys`."""
+
+
+PhotoCollectionInput: TypeAlias = Literal['household', 'personal']
+"""A part of the photos that the caller may list. Folders of papers and receipts belong to neither."""
 
 
 class PickInput(TypedDict):
@@ -4392,6 +4420,8 @@ class Report(TypedDict):
     """Capsules in which this node found a chunk that no node has."""
     degraded: int
     """Capsules that lack copies or shards because members are gone, and that cannot be fully repaired."""
+    disk_bytes: NotRequired[int | None]
+    """The size of the disk, in bytes. Absent if the system does not report it, or the node is older."""
     free_bytes: int | None
     """Free space on the disk, in bytes. Null if the system does not report it."""
     full: bool
@@ -4553,6 +4583,15 @@ class Roles(TypedDict):
 
     members: list[Member]
     """One item for each key in each role."""
+
+
+class RoomInput(TypedDict):
+    """A device, and the room to show it in."""
+
+    id: str
+    """`NODE/PLUGIN`, or `mqtt-in/DEVICE`."""
+    room: str
+    """Up to 80 characters in any script. An empty string takes the device out of its room."""
 
 
 class RotateInput(TypedDict):
@@ -4819,6 +4858,8 @@ class SharedLink(TypedDict):
     """Identifies the link."""
     may_revoke: bool
     """Whether the caller may revoke it."""
+    needs_permission: NotRequired[bool]
+    """Whether `former_paths` still exist, and would be shown again if its creator were allowed to share them."""
     paths: list[str]
     """What it shows in or around the folder, as far as the caller may list that. Folders end with a slash."""
     positions: bool
@@ -5508,6 +5549,8 @@ class TimelineInput(TypedDict):
     """The maximum number of tiles, from 0 to 1,000. Default: 100."""
     offset: NotRequired[int]
     """The position of the first tile. The newest tile has position 0."""
+    only: NotRequired[PhotoCollectionInput | None]
+    """Show only these photos. Default: all that the caller may list."""
     path: NotRequired[str]
     """The folder. Default: `/`."""
     recursive: NotRequired[bool]
@@ -5568,6 +5611,8 @@ class Titles(TypedDict):
     """Automation titles, keyed by automation name."""
     people: dict[str, str]
     """People's titles, keyed by their token's public key in hexadecimal."""
+    rooms: NotRequired[dict[str, str]]
+    """The rooms of devices, keyed by `NODE/PLUGIN`. Includes only those the caller may read."""
     series: dict[str, str]
     """
     Titles of devices, keyed by `NODE/PLUGIN`, and of series, keyed by `NODE/PLUGIN/NAME`. Includes only those the
@@ -7507,7 +7552,7 @@ class MoveStep(TypedDict):
     next: NotRequired[str | None]
     """Set if more work may remain. Pass it as `after` in the next call."""
     paths: list[str]
-    """The old paths of the moved files, including those that follow a photo into a private folder."""
+    """The old paths of the moved files, including those that follow a photo."""
     unsigned: NotRequired[Unsigned | None]
     """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
@@ -7630,6 +7675,8 @@ class ParseInput(TypedDict):
 class PasswordList(TypedDict):
     """The caller's passwords. An owner sees everybody's."""
 
+    known_phones: NotRequired[list[str]]
+    """The names of the caller's phones, also revoked ones. A new password for one of them needs `same_phone`."""
     passwords: list[PasswordListed]
     """Sorted by person and device."""
 
@@ -8274,6 +8321,21 @@ class ExtensionStageInput(TypedDict):
     """The output of `althing sign`."""
     upload: ExtensionUploadInput
     """The component, as an upload for the path `/.althing/extensions`."""
+
+
+class FolderCover(TypedDict):
+    """A folder as its parent shows it. Subfolders count, unless they are private."""
+
+    complete: bool
+    """False if only the first files by path were read, at most 1,000."""
+    cover: NotRequired[MediaItem | None]
+    """The last picture by path among those, or else the last video or raw file. Never a scanned paper."""
+    files: int
+    """The number of files."""
+    photos: int
+    """How many of the files are photos or videos."""
+    private: bool
+    """Whether the folder is more private than its parent. It then has no cover, and its counts are zero."""
 
 
 class Forecast(TypedDict):
@@ -9061,11 +9123,13 @@ ActionSnapshotSaveV1Output = Saved
 ActionSwitchConfigureV1Input = DeviceSetInput
 ActionSwitchConfigureV1Output = SwitchedDevice
 ActionSwitchDemandV1Input = DeviceDemandInput
-ActionSwitchDemandV1Output = Nothing
+ActionSwitchDemandV1Output = DeviceDemanded
 ActionSwitchReleaseV1Input = DeviceInput
 ActionSwitchReleaseV1Output = SwitchedDevice
 ActionSwitchTurnV1Input = DeviceSwitchInput
 ActionSwitchTurnV1Output = SwitchedDevice
+ActionTitleSetRoomV1Input = RoomInput
+ActionTitleSetRoomV1Output = Nothing
 ActionTitleSetV1Input = TitleInput
 ActionTitleSetV1Output = Nothing
 ActionTokenCreateV1Input = TokenInput
@@ -9261,6 +9325,8 @@ QueryMediaCompanionsV1Input = CompanionsInput
 QueryMediaCompanionsV1Output = Companions
 QueryMediaCopiesV1Input = CopiesInput
 QueryMediaCopiesV1Output = Copies
+QueryMediaCoverV1Input = FolderCoverInput
+QueryMediaCoverV1Output = FolderCover
 QueryMediaListV1Input = MediaListInput
 QueryMediaListV1Output = MediaPage
 QueryMediaShowV1Input = MediaShowInput

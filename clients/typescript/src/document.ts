@@ -702,9 +702,10 @@ export interface Operations {
     input: components["schemas"]["ActionTitleSetV1Input"];
     output: components["schemas"]["ActionTitleSetV1Output"];
   };
+  /** Puts a device in a room, under which the page shows it. Requires the grant sys/put at /readings/ID. */
   "action:title.set_room.v1": {
-    input: { id: string; room: string };
-    output: components["schemas"]["ActionTitleSetV1Output"];
+    input: components["schemas"]["ActionTitleSetRoomV1Input"];
+    output: components["schemas"]["ActionTitleSetRoomV1Output"];
   };
   /** Makes a token that only this node accepts, and a key with which the node signs on its behalf. Requires the grant node/token_create at the path that the input gives (name). */
   "action:token.create.v1": {
@@ -1181,6 +1182,11 @@ export interface Operations {
     input: components["schemas"]["QueryMediaCopiesV1Input"];
     output: components["schemas"]["QueryMediaCopiesV1Output"];
   };
+  /** Counts the files of a folder and chooses a cover, leaving out its private subfolders. Requires the grant sys/list at the path that the input gives (path). */
+  "query:media.cover.v1": {
+    input: components["schemas"]["QueryMediaCoverV1Input"];
+    output: components["schemas"]["QueryMediaCoverV1Output"];
+  };
   /** Lists the pictures and videos in a folder with their dates, a page at a time. Requires the grant sys/list at the path that the input gives (path). */
   "query:media.list.v1": {
     input: components["schemas"]["QueryMediaListV1Input"];
@@ -1197,10 +1203,6 @@ export interface Operations {
     output: components["schemas"]["QueryMediaThumbnailV1Output"];
   };
   /** Lists the pictures and videos in a folder, newest first, a page at a time. Requires the grant sys/list at the path that the input gives (path). */
-  "query:media.cover.v1": {
-    input: { path: string };
-    output: { private: boolean; files: number; photos: number; complete: boolean; cover?: components["schemas"]["MediaItem"] | null };
-  };
   "query:media.timeline.v1": {
     input: components["schemas"]["QueryMediaTimelineV1Input"];
     output: components["schemas"]["QueryMediaTimelineV1Output"];
@@ -1754,11 +1756,13 @@ export interface components {
         ActionSwitchConfigureV1Input: components["schemas"]["DeviceSetInput"];
         ActionSwitchConfigureV1Output: components["schemas"]["SwitchedDevice"];
         ActionSwitchDemandV1Input: components["schemas"]["DeviceDemandInput"];
-        ActionSwitchDemandV1Output: components["schemas"]["Nothing"];
+        ActionSwitchDemandV1Output: components["schemas"]["DeviceDemanded"];
         ActionSwitchReleaseV1Input: components["schemas"]["DeviceInput"];
         ActionSwitchReleaseV1Output: components["schemas"]["SwitchedDevice"];
         ActionSwitchTurnV1Input: components["schemas"]["DeviceSwitchInput"];
         ActionSwitchTurnV1Output: components["schemas"]["SwitchedDevice"];
+        ActionTitleSetRoomV1Input: components["schemas"]["RoomInput"];
+        ActionTitleSetRoomV1Output: components["schemas"]["Nothing"];
         ActionTitleSetV1Input: components["schemas"]["TitleInput"];
         ActionTitleSetV1Output: components["schemas"]["Nothing"];
         ActionTokenCreateV1Input: components["schemas"]["TokenInput"];
@@ -2209,6 +2213,8 @@ export interface components {
         };
         /** @description A sign-in address. */
         AppOpened: {
+            /** @description What makes the address work, if no member answers for its host. */
+            advice?: string | null;
             /** @description Works once, within a minute. Whoever opens it visits the app as the caller. */
             url: string;
         };
@@ -3569,6 +3575,11 @@ export interface components {
             /** @description The state. Null withdraws the demand. */
             state?: components["schemas"]["DevicePositionInput"] | null;
         };
+        /** @description The answer to a demand, which is now stored. */
+        DeviceDemanded: {
+            /** @description A sentence on what overrules the demand, if anything does. Unless withdrawn, the demand may take effect later. */
+            overruled?: string | null;
+        };
         /** @description An extension's demand on a device. */
         DeviceExtension: {
             /** @description The extension's name. */
@@ -4234,6 +4245,24 @@ export interface components {
              * @default 0
              */
             wait_s?: number;
+        };
+        /** @description A folder as its parent shows it. Subfolders count, unless they are private. */
+        FolderCover: {
+            /** @description False if only the first files by path were read, at most 1,000. */
+            complete: boolean;
+            /** @description The last picture by path among those, or else the last video or raw file. Never a scanned paper. */
+            cover?: components["schemas"]["MediaItem"] | null;
+            /** @description The number of files. */
+            files: number;
+            /** @description How many of the files are photos or videos. */
+            photos: number;
+            /** @description Whether the folder is more private than its parent. It then has no cover, and its counts are zero. */
+            private: boolean;
+        };
+        /** @description The folder to describe. */
+        FolderCoverInput: {
+            /** @description The folder's path. */
+            path: string;
         };
         /** @description The path whose snapshots to list. */
         FolderListInput: {
@@ -6256,7 +6285,7 @@ export interface components {
             exposure?: string | null;
             /** @description The number of files. */
             files: number;
-            /** @description Whether a file becomes private. */
+            /** @description Whether a file becomes private, or private to fewer readers. */
             hides: boolean;
             /** @description Whether a folder's new path has files already. */
             merges: boolean;
@@ -6322,7 +6351,7 @@ export interface components {
             index?: number | null;
             /** @description Set if more work may remain. Pass it as `after` in the next call. */
             next?: string | null;
-            /** @description The old paths of the moved files, including those that follow a photo into a private folder. */
+            /** @description The old paths of the moved files, including those that follow a photo. */
             paths: string[];
             /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
@@ -6939,6 +6968,8 @@ export interface components {
             /** @description The program, like `sys`. */
             program: string;
         };
+        /** @description A part of the photos that the caller may list. Folders of papers and receipts belong to neither. */
+        PhotoCollectionInput: "household" | "personal";
         /** @description The tools to enable. */
         PickInput: {
             /**
@@ -7703,6 +7734,8 @@ export interface components {
         QueryMediaCompanionsV1Output: components["schemas"]["Companions"];
         QueryMediaCopiesV1Input: components["schemas"]["CopiesInput"];
         QueryMediaCopiesV1Output: components["schemas"]["Copies"];
+        QueryMediaCoverV1Input: components["schemas"]["FolderCoverInput"];
+        QueryMediaCoverV1Output: components["schemas"]["FolderCover"];
         QueryMediaListV1Input: components["schemas"]["MediaListInput"];
         QueryMediaListV1Output: components["schemas"]["MediaPage"];
         QueryMediaShowV1Input: components["schemas"]["MediaShowInput"];
@@ -8053,6 +8086,7 @@ export interface components {
              * @default 0
              */
             degraded: number;
+            /** @description The size of the disk, in bytes. Absent if the system does not report it, or the node is older. */
             disk_bytes?: number | null;
             /** @description Free space on the disk, in bytes. Null if the system does not report it. */
             free_bytes: number | null;
@@ -8226,6 +8260,13 @@ export interface components {
         Roles: {
             /** @description One item for each key in each role. */
             members: components["schemas"]["Member"][];
+        };
+        /** @description A device, and the room to show it in. */
+        RoomInput: {
+            /** @description `NODE/PLUGIN`, or `mqtt-in/DEVICE`. */
+            id: string;
+            /** @description Up to 80 characters in any script. An empty string takes the device out of its room. */
+            room: string;
         };
         /** @description Options for key rotation. */
         RotateInput: {
@@ -8503,6 +8544,8 @@ export interface components {
             id: string;
             /** @description Whether the caller may revoke it. */
             may_revoke: boolean;
+            /** @description Whether `former_paths` still exist, and would be shown again if its creator were allowed to share them. */
+            needs_permission?: boolean;
             /** @description What it shows in or around the folder, as far as the caller may list that. Folders end with a slash. */
             paths: string[];
             /** @description Whether the guest sees where photos and videos were taken. */
@@ -9464,7 +9507,6 @@ export interface components {
         ThumbnailSizeInput: "tile" | "screen";
         /** @description A request for one page of a timeline. */
         TimelineInput: {
-            only?: "household" | "personal" | null;
             /** @description If a tile shows this path, centre the page on it instead of starting at `offset`. */
             around?: string | null;
             /** @description The `version` of an earlier page. If it is still current, the summary is omitted. */
@@ -9476,6 +9518,8 @@ export interface components {
              * @default 0
              */
             offset?: number;
+            /** @description Show only these photos. Default: all that the caller may list. */
+            only?: components["schemas"]["PhotoCollectionInput"] | null;
             /**
              * @description The folder. Default: `/`.
              * @default
@@ -9574,15 +9618,16 @@ export interface components {
         TitleKindInput: "series" | "automation" | "person";
         /** @description User-assigned display names, keyed by id. */
         Titles: {
-            rooms?: {
-                [key: string]: string;
-            };
             /** @description Automation titles, keyed by automation name. */
             automations: {
                 [key: string]: string;
             };
             /** @description People's titles, keyed by their token's public key in hexadecimal. */
             people: {
+                [key: string]: string;
+            };
+            /** @description The rooms of devices, keyed by `NODE/PLUGIN`. Includes only those the caller may read. */
+            rooms?: {
                 [key: string]: string;
             };
             /**

@@ -1785,5 +1785,13 @@ pub struct Demand {
 
 impl Operation for Demand {
     const NAME: &'static str = "action:switch.demand.v1";
-    type Output = Nothing;
+    type Output = Demanded;
+}
+
+/// The answer to a demand, which is now stored.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Demanded {
+    /// A sentence on what overrules the demand, if anything does. Unless withdrawn, the demand may take effect later.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overruled: Option<String>,
 }

@@ -125,10 +125,11 @@ async fn rolled_back_voter_does_not_vote_until_the_up_to_date_node_returns() {
         machine.http().try_call("query:kv.get.v1", json!({"key": "/key"})).refused(503, "");
     }
     until_status_says(&cluster.machines[1], WENT_BACK).await;
-    until("the outdated node refuses the token", || {
+    until("the outdated node refuses the token", async || {
         let said = cluster.machines[1].user.run(&read_as_ben).err;
-        said.contains("who still has access").then_some(())
-    });
+        said.contains("who still has access")
+    })
+    .await;
 
     cluster.machines[0].start().await;
     until_status_says(&cluster.machines[1], &format!("3 machines agree. {MAY_FAIL}")).await;

@@ -7,7 +7,6 @@ use std::{
     collections::{BTreeMap, HashSet},
     iter,
 };
-use uuid::Uuid;
 
 type Drafts = BTreeMap<Position, Version>;
 

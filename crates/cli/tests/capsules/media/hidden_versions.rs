@@ -55,9 +55,11 @@ fn owner_restores_a_file_whose_replacement_was_hidden() {
     house.says("token new ben --role household --out ben.token");
     let names = ["overwritten", "deleted"];
     put_all(&house, "/nas", &names);
-    house.says(&format!("{ANN} file rm /nas/deleted"));
     for name in names {
         let path = format!("/nas/{name}");
+        if name == "deleted" {
+            house.says(&format!("{ANN} file rm {path}"));
+        }
         house.put(&path, "junk");
         house.says(&format!("{ANN} file mv {path} /home/ann/"));
         for refused in [

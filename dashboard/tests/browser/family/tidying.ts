@@ -182,9 +182,11 @@ export function tidying(family: Family): void {
     for (const folder of ["/desk/", "/people/"]) assert.deepEqual(await family.tree(folder), []);
 
     await family.callAs("ann", "action:capsule.remove.v1", { path: "/home/ann/desk/diary" });
+    // The diary's draft is hidden with it, so only this old list is in the open.
+    for (const text of ["butter", "milk"]) await family.put("/home/list", text);
     const owner = await family.open(t, "#/trash/home/", "phone");
     await press(owner, "Empty the trash…");
-    await owner.getByText("Permanently delete 1 file (5 bytes)").waitFor();
+    await owner.getByText("Permanently delete 1 file (6 bytes)").waitFor();
     await owner.getByText("The trash of these private folders stays: /home/ann").waitFor();
   });
 }

@@ -77,6 +77,20 @@ describe("the addresses of three machines", { skip }, () => {
     await says(["status", "--without", "cellar"], /everything keeps working/);
   });
 
+  test("the others do not follow a member that advertises its bridge for containers", async () => {
+    const cellar = house.member("cellar");
+    await cellar.node.kill();
+    await cellar.node.start(["up", "--set", "peers.advertise=172.17.0.1:3001"]);
+    await says(["status"], /At cellar: The port for members is closed/);
+    const members = await house.first.node.printed("members");
+    await cellar.node.kill();
+    await cellar.node.start(["up"]);
+    for (const { address } of house.others(cellar)) {
+      assert.ok(members.includes(`${address}:3001`), members);
+    }
+    await says(["members"], new RegExp(`${cellar.address}:3001`));
+  });
+
   test("a new address is published and certified, even by a clock that is years ahead", async (t) => {
     const cellar = house.member("cellar");
     clocks[0]?.set(new Date(Date.now() + 5 * 365 * 86_400_000));

@@ -126,6 +126,9 @@ impl Cluster {
         // Only advertised addresses count. If a detour through a tunnel did, the other member would follow this one into
         // the tunnel, and each would keep the other there.
         let others = others.filter_map(|member| member.address.parse::<SocketAddr>().ok());
+        // A member that started without a network may advertise its `docker0`, which has the same address on every
+        // machine. The route there ends at this machine's own bridge, and all members would keep each other at theirs.
+        let others = others.filter(|other| !is_own_bridge(*other));
         let routed =
             others.chain(DEFAULT_ROUTE_PROBES).filter(|to| to.is_ipv4() || bound.is_ipv6());
         let rank = |it: &Interface| (is_guest_bridge(&it.name), it.is_p2p(), it.ip().is_ipv6());
@@ -148,6 +151,13 @@ fn interfaces(bound: SocketAddr) -> Vec<Interface> {
 /// Whether `interface` is named like a bridge that leads only to this machine's containers or virtual machines.
 pub fn is_guest_bridge(interface: &str) -> bool {
     GUEST_BRIDGES.iter().any(|prefix| interface.starts_with(prefix))
+}
+
+/// Whether one of this machine's bridges for containers or virtual machines has the IP of `address`.
+fn is_own_bridge(address: SocketAddr) -> bool {
+    let is_bridge = |it: &Interface| it.ip() == address.ip() && is_guest_bridge(&it.name);
+    source_towards(address) == Some(address.ip())
+        && if_addrs::get_if_addrs().unwrap_or_default().iter().any(is_bridge)
 }
 
 /// A link-local IPv6 address is useless without an interface name, which differs between machines.

@@ -18,6 +18,7 @@ fn earlier_versions_are_hidden_by_a_move_but_not_by_a_private_copy() {
     house.says("file mv /nas/shared.jpg /nas/renamed.jpg");
     house.says("file undelete /nas");
     assert_eq!(house.paths("/nas/"), ["/nas/renamed.jpg", "/nas/shared.jpg"]);
+    assert!(house.says("file empty-trash /nas --yes --json").contains("/home/ann"));
     house.says(&format!("{ANN} file undelete /nas/hidden.jpg"));
     assert_eq!(house.bytes("file get /nas/hidden.jpg"), b"uncropped");
 }

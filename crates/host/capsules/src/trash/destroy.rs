@@ -1,6 +1,6 @@
 //! Permanently deletes trashed versions and their attachments at an owner's request.
 
-use super::{Filter, Position, Snapshots, Trash, Version};
+use super::{Fate, Filter, Position, Snapshots, Trash, Version};
 use crate::{Change, access::may, attached, limits::PATHS_SHOWN_MAX};
 use althing_operations::Context;
 use althing_protocol::{Result, is_prefix};
@@ -37,7 +37,13 @@ impl Destruction {
     /// Whether to skip `version` because it is in a private folder that the caller cannot read and did not target
     /// explicitly. Records skipped folders.
     fn spare(&mut self, check: &ReadCheck, named: &str, version: &Version) -> bool {
-        let Some(folder) = check.closed_folder(&version.path) else { return false };
+        // The owner's listing lacks the drafts of a hidden file, so they count as part of its private folder.
+        let path = match &version.fate {
+            Some(Fate::MovedTo(to)) if version.is_draft && *version.path != *named => to.as_str(),
+            _ => &version.path,
+        };
+        let closed = check.closed_folder(path).or_else(|| check.closed_folder(&version.path));
+        let Some(folder) = closed else { return false };
         if is_prefix(folder.as_bytes(), named.as_bytes()) {
             return false;
         }

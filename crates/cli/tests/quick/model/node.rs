@@ -55,6 +55,8 @@ impl Node {
         self.json(&format!("restore {backup} --words words"));
         self.link_disk();
         self.start("");
+        // A restore ends device passwords.
+        self.login = self.json("--token-file ann password new laptop");
     }
 
     /// Runs a command in the user's home.

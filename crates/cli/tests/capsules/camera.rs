@@ -108,6 +108,8 @@ fn what_was_hidden_or_deleted_before_stays_out() {
     let house = with_roll();
     house.says(INGEST);
     tidy(&house);
+    // Lets the trash catch up. Otherwise the folder may also learn of the last move.
+    house.says("file list --deleted");
     house.says("camera add /photos/cam");
     house.says("file put roll /photos/cam");
     assert_eq!(photos(&house), ["2026/sorted.jpg", "destroyed.jpg", "kept.jpg"]);

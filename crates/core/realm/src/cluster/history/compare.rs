@@ -26,6 +26,8 @@ use std::{
 };
 
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
+/// How many entries before a fork are compared one by one.
+const LOOK_BACK_MAX: usize = 8;
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Question {
@@ -262,6 +264,13 @@ async fn last_shared(core: &Arc<Core>, member: u64, mut differs: u64) -> Result<
             Comparison::Forked => differs = middle,
             Comparison::NotCompared => next = middle + 1,
             _ => (shared, next) = (middle, middle + 1),
+        }
+    }
+    // Once truncated, a leader's entries before its first write cannot be compared. If the search met one, it skipped
+    // the shared writes before it.
+    for index in (shared + 1..differs).rev().take(LOOK_BACK_MAX) {
+        if compare_at(core, member, index).await? == Comparison::Same {
+            return Ok(index);
         }
     }
     Ok(shared)

@@ -5,11 +5,14 @@
 
 use crate::{
     Result,
-    checkout::{cargo, debug_althing, git, root},
+    checkout::{at, cargo, debug_althing, git, lock, root},
     command::{run, works},
     guests,
 };
-use std::path::{Path, PathBuf};
+use std::{
+    fs::{self, File},
+    path::{Path, PathBuf},
+};
 
 const FIRST_RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
 pub(crate) const LAST_RELEASE: &str = "5662a800f3eb12ec97ef63c731487054a44925ce";
@@ -20,74 +23,91 @@ const RELEASES: [(&str, &str); 4] = [
     ("5919ea28f86e4729cff78ab361ea39b88a92486f", "ALTHING_RELEASED_5919EA28"),
     (LAST_RELEASE, "ALTHING_RELEASED_5662A800"),
 ];
-/// Length of the abbreviated commit hash in worktree names.
+/// Length of the abbreviated commit hash that names a binary's folder.
 const NAME_DIGITS: usize = 7;
+/// The settings of the newest release, for all of them. Releases share a compiled dependency only if these are equal.
+const PROFILE: [&str; 6] = [
+    "profile.dev.debug=false",
+    "profile.dev.incremental=false",
+    "profile.dev.lto=false",
+    r#"profile.dev.package."*".opt-level=1"#,
+    r#"profile.dev.package."*".debug-assertions=false"#,
+    r#"profile.dev.package."*".overflow-checks=false"#,
+];
 
-fn worktree(commit: &str) -> PathBuf {
-    root().join("target/released").join(&commit[..NAME_DIGITS])
+fn folder() -> PathBuf {
+    root().join("target/released")
+}
+
+fn binary(commit: &str) -> PathBuf {
+    folder().join(&commit[..NAME_DIGITS]).join("althing")
 }
 
 /// The binary of the first release, if an earlier run has built it.
 pub(crate) fn built_release() -> Option<PathBuf> {
-    Some(worktree(FIRST_RELEASE).join("target/debug/althing")).filter(|binary| binary.is_file())
+    Some(binary(FIRST_RELEASE)).filter(|binary| binary.is_file())
 }
 
 /// Builds all binaries, and runs the tests.
 pub(crate) fn test() -> Result<()> {
-    let mut binaries = Vec::new();
-    for (commit, variable) in RELEASES {
-        binaries.push((variable, build(&sources(commit)?)?));
+    for (commit, _) in RELEASES.into_iter().rev() {
+        if !binary(commit).is_file() {
+            build(commit)?;
+        }
     }
     guests::build(&debug_althing()?)?;
     run(cargo()
         .args(["test", "--locked", "--workspace", "--test", "faults"])
         .args(["--", "--ignored", "upgrade::"])
-        .envs(binaries))
+        .envs(RELEASES.map(|(commit, variable)| (variable, binary(commit)))))
 }
 
-/// A worktree of the release `commit`.
-pub(crate) fn sources(commit: &str) -> Result<PathBuf> {
-    let worktree = worktree(commit);
-    if !worktree.join(".git").exists() {
-        check_out(commit, &worktree)?;
+/// The sources of a release, until this is dropped.
+///
+/// All releases take turns in one worktree. Cargo judges a source by its time, so with a worktree each, they could
+/// not share a build folder.
+pub(crate) struct Sources {
+    pub(crate) path: PathBuf,
+    _turn: File,
+}
+
+impl Sources {
+    pub(crate) fn of(commit: &str) -> Result<Self> {
+        if !works(git().args(["cat-file", "-e", commit])) {
+            return Err(format!(
+                "released commit {commit}: git does not find it in this checkout; in a shallow clone, \
+                 run `git fetch --unshallow`; otherwise install git and clone the repository"
+            ));
+        }
+        let turn = lock(&folder().join("sources.lock"))?;
+        let path = folder().join("sources");
+        if path.join(".git").exists() {
+            run(git().current_dir(&path).args(["checkout", "--force", "--detach", commit]))?;
+        } else {
+            // `--force` is needed if `target` was deleted, because git still has the worktree registered.
+            run(git().args(["worktree", "add", "--force", "--detach"]).arg(&path).arg(commit))?;
+        }
+        Ok(Self { path, _turn: turn })
     }
-    check_unchanged(commit, &worktree)?;
-    Ok(worktree)
 }
 
-fn check_out(commit: &str, worktree: &Path) -> Result<()> {
-    if !works(git().args(["cat-file", "-e", commit])) {
-        return Err(format!(
-            "released commit {commit}: git does not find it in this checkout; in a shallow clone, \
-             run `git fetch --unshallow`; otherwise install git and clone the repository"
-        ));
-    }
-    // `--force` is needed if `target` was deleted, because git still has the worktree registered.
-    run(git().args(["worktree", "add", "--force", "--detach"]).arg(worktree).arg(commit))
-}
-
-/// Checks that the worktree matches the release commit, since the tests would otherwise be meaningless.
-fn check_unchanged(commit: &str, worktree: &Path) -> Result<()> {
-    if works(git().current_dir(worktree).args(["diff", "--quiet", commit, "--"])) {
-        return Ok(());
-    }
-    Err(format!(
-        "{}: is not an unchanged worktree of the release; delete the directory and try again",
-        worktree.display()
-    ))
-}
-
-/// Builds the released binary, minimizing time and disk space. Returns its path.
-fn build(worktree: &Path) -> Result<PathBuf> {
+/// Builds the release `commit`, and moves its binary out of the shared build folder.
+fn build(commit: &str) -> Result<()> {
+    let sources = Sources::of(commit)?;
     // Override `CARGO_TARGET_DIR`, so that the released binary cannot overwrite the current one.
-    let target = worktree.join("target");
+    let target = folder().join("build");
     run(cargo()
-        .current_dir(worktree)
+        .current_dir(&sources.path)
         .args(["build", "--locked", "--package", "althing-cli"])
-        .args(["--config", r#"profile.dev.package."*".opt-level=1"#])
+        .args(PROFILE.into_iter().flat_map(|setting| ["--config", setting]))
         .arg("--target-dir")
         .arg(&target)
-        .env("CARGO_PROFILE_DEV_DEBUG", "false")
+        .env("RUSTFLAGS", "-Clto=off")
         .env("CARGO_INCREMENTAL", "0"))?;
-    Ok(target.join("debug/althing"))
+    move_file(&target.join("debug/althing"), &binary(commit))
+}
+
+fn move_file(from: &Path, to: &Path) -> Result<()> {
+    to.parent().map_or(Ok(()), fs::create_dir_all).map_err(at(to))?;
+    fs::rename(from, to).map_err(at(to))
 }

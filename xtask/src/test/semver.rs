@@ -6,7 +6,7 @@ use crate::{
     command::run,
     counts::Tested,
     tools::rust,
-    upgrade::{self, LAST_RELEASE},
+    upgrade::{LAST_RELEASE, Sources},
 };
 use std::{
     fs,
@@ -21,7 +21,7 @@ pub(super) const PUBLIC_CRATES: [&str; 5] =
 const RUSTDOC_FLAGS: &str = "-Zunstable-options --output-format=json --document-private-items --document-hidden-items --cap-lints=allow";
 
 pub(super) fn check() -> Result<Tested> {
-    let released = describe(&upgrade::sources(LAST_RELEASE)?, "released")?;
+    let released = describe(&Sources::of(LAST_RELEASE)?.path, "released")?;
     let current = describe(&root(), "current")?;
     let checker = rust::install(CHECKER)?.join("cargo-semver-checks");
     let mut sum = Tested::default();

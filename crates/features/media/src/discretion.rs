@@ -1,7 +1,7 @@
 //! Decides which photos show without being asked for. A caller may read more than they want on a screen that others see.
 
 use crate::Media;
-use althing_capsules::{need, path::composed};
+use althing_capsules::{hidden_folder::SEGMENT as HIDDEN, need, path::composed};
 use althing_machine::Subject;
 use althing_operations::{Caller, Context};
 use althing_protocol::{Result, SYS, TOKEN_ROLE, is_prefix};
@@ -13,8 +13,6 @@ use serde::{Deserialize, Serialize};
 const PAPER_FOLDERS: [&str; 3] = ["documents", "papers", "receipts"];
 /// These count only at the top, because `/photos/scans` holds old prints.
 const TOP_PAPER_FOLDERS: [&str; 2] = ["scans", "vault"];
-/// The page hides photos in this subfolder of a private folder.
-const HIDDEN: &str = "/hidden/";
 
 /// A part of the photos that the caller may list. Folders of papers and receipts belong to neither.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

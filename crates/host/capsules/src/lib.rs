@@ -12,6 +12,7 @@
 //!   records/                      the records in the state, and their catalog
 //!   store/                        chunks          maintenance/          repair, moves, scrub, gc
 //!   moves/                        moving files and folders
+//!   hidden_folder                 where a holder hides photos within a private folder
 //!   saves                         replacing a document with its next version
 //!   trash/                        deleted and replaced versions, snapshots of folders
 //!   camera/                       folders that remember what they have received
@@ -42,6 +43,7 @@ mod correction;
 mod counters;
 mod derive;
 mod get;
+pub mod hidden_folder;
 pub mod json;
 mod keys;
 mod layout;

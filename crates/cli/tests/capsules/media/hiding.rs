@@ -95,6 +95,16 @@ fn companions_follow_between_private_folders() {
 }
 
 #[test]
+fn companions_follow_into_the_hidden_folder_of_the_same_holder() {
+    let house = household();
+    house.says("private add /roll local");
+    put_all(&house, "/roll", &["._a.jpg", ".thumbnails/17.jpg", "a.jpg", "a.json"]);
+    house.says("file mv /roll/a.jpg /roll/hidden/");
+    let expected = [".thumbnails/17.jpg", "hidden/._a.jpg", "hidden/a.jpg", "hidden/a.json"];
+    assert_eq!(house.paths("/roll/"), expected.map(|name| format!("/roll/{name}")));
+}
+
+#[test]
 fn every_delete_after_a_private_copy_hides_the_companions() {
     let house = household();
     for (name, delete) in [

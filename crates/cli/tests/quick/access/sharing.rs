@@ -173,6 +173,26 @@ fn hiding_ends_a_link() {
 }
 
 #[test]
+fn hiding_within_a_private_folder_ends_a_link_too() {
+    let home = Home::with_files(&["/mine/roll/a", "/mine/roll/b"]);
+    home.does("private add /mine local; share new /mine/roll/a --out one");
+    home.share_with_guests("/mine");
+    home.does("file mv /mine/roll/a /mine/hidden/a");
+    home.guests_see(&["/mine/roll/b"]);
+    assert!(!home.can_open("one", "/mine/hidden/a"));
+    for line in ["file list /mine --recursive", "kv list /mine/"] {
+        let listed = home.does(&format!("as link {line}"));
+        assert!(listed.contains("roll/b") && !listed.contains("hidden"), "{listed}");
+    }
+
+    home.does("share new /mine/hidden/a --out deliberate");
+    assert!(home.can_open("deliberate", "/mine/hidden/a"));
+    home.refuses("file mv /mine/hidden/a /mine/roll/a", "less private than /mine/hidden");
+    home.does("file mv /mine /open --widen");
+    home.guests_see(&[]);
+}
+
+#[test]
 fn a_link_has_no_grant_or_role_that_an_older_node_would_honour() {
     let home = Home::with_files(&["/photos/a"]);
     let stored = || {

@@ -82,6 +82,11 @@ impl GrantTable {
         self.by_key.insert(key, grants.into_iter().map(|(id, grant)| Held { id, grant }).collect());
     }
 
+    /// Adds exclusive `grants` to this copy of the table, as reservations that allow nothing.
+    pub fn reserve(&mut self, grants: Vec<v1::Grant>) {
+        self.exclusive.extend(grants.into_iter().map(|grant| Held { id: 0, grant }));
+    }
+
     /// The index of the entry that created the grant `id`.
     pub fn index_of(id: u64) -> u64 {
         id >> 8

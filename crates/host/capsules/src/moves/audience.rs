@@ -4,7 +4,7 @@ use super::route::{Route, Transfer};
 use crate::{
     Rule,
     access::{GET_RAW, need},
-    mount,
+    hidden_folder, mount,
 };
 use althing_machine::Subject;
 use althing_protocol::{
@@ -20,9 +20,13 @@ use std::{
     sync::Arc,
 };
 
-/// Whether a move from `from` to `to` hides a file: `to` is private, and either `from` is not, or it has a reader that
-/// `to` lacks.
+/// Whether a move from `from` to `to` hides a file, from other people or in a hidden folder.
 pub(crate) fn hides(table: &GrantTable, from: &str, to: &str, now_us: u64) -> bool {
+    shuts_out(table, from, to, now_us) || hidden_folder::is_entered(table, from, to, now_us)
+}
+
+/// Whether `to` is private, and either `from` is not, or it has a reader that `to` lacks.
+pub(super) fn shuts_out(table: &GrantTable, from: &str, to: &str, now_us: u64) -> bool {
     let loses_access = |subject: Subject<'_>| {
         let reads = |path: &str| table.allows(subject, &need("get", path), now_us);
         reads(from) && !reads(to)
@@ -65,7 +69,8 @@ impl Audiences {
         // `sys` holds the reservations, and the marks of folders that were private once.
         let subjects = table.subjects().chain([Subject::Program(SYS)]);
         let held = subjects.flat_map(|it| table.live_grants(it, now_us)).map(|(_, grant)| grant);
-        for grant in held.chain(table.exclusive_grants(now_us)) {
+        let hidden = Vec::from_iter(hidden_folder::reservations(&table, now_us));
+        for grant in held.chain(table.exclusive_grants(now_us)).chain(&hidden) {
             if ["get", "list", GET_RAW, OPENED].iter().any(|method| grant.is_for(SYS, method)) {
                 by_prefix.entry(grant.prefix.clone()).or_default().push(grant.clone());
             }

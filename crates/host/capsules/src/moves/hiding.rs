@@ -4,7 +4,10 @@
 //! A client that moves a folder file by file will ask for those companions later. Such a request succeeds if the file
 //! is where the client wants it.
 
-use super::{CompanionFinder, Route, copies::may_write, hides, recent::RecentDestinations};
+use super::{
+    CompanionFinder, Route, audience::shuts_out, copies::may_write, hides,
+    recent::RecentDestinations,
+};
 use crate::{Capsules, Change, FilePath, Found, access::may, path};
 use althing_media_kinds::MediaKind;
 use althing_operations::{Context, text::shell_word};
@@ -143,8 +146,10 @@ impl Capsules {
         Route { from, to }: &Route,
     ) -> Result<()> {
         let Some(finder) = self.hiding.finder() else { return Ok(()) };
+        let (grants, now_us) = self.realm.grants()?;
         for cache in finder.preview_caches(from) {
-            if !self.gives_away(context, &cache, to)? {
+            // Timelines and links leave caches out anyway, so only other people could find the photo there.
+            if !shuts_out(&grants, &cache, to, now_us) || !self.gives_away(context, &cache, to)? {
                 continue;
             }
             let files = self.paths_starting_with(context, &cache).await?;

@@ -13,6 +13,7 @@ use super::{
 use crate::{
     Capsules, Change, Rule,
     access::{SEAL, may},
+    hidden_folder,
     limits::{IDLE_MAX, LINK_BYTES_MAX},
     mount, path,
 };
@@ -223,7 +224,8 @@ impl State<'_> {
     /// A link ends rather than enter a private folder, escape a redaction, or gain the files of another folder.
     fn may_follow(&self, item: &Item, to: &str) -> Result<bool> {
         let privacy = self.private_folder(to);
-        let hides = privacy.is_some() && privacy != self.private_folder(&item.path);
+        let hides = (privacy.is_some() && privacy != self.private_folder(&item.path))
+            || hidden_folder::is_entered(&self.grants, &item.path, to, self.now_us);
         let reveals = self.would_reveal(&item.path, to)? || self.covers_snapshots(to)?;
         let merges = item.is_folder() && self.has_keys_below(to)?;
         Ok(!(self.is_hidden(item) || hides || reveals || merges))
@@ -233,6 +235,9 @@ impl State<'_> {
     fn would_reveal(&self, from: &str, to: &str) -> Result<bool> {
         let mut parts = vec![String::new()];
         if from.ends_with('/') {
+            if self.would_reveal_hidden(from, to)? {
+                return Ok(true);
+            }
             let policies = kv::below(self.view, &format!("{}{from}", path::POLICIES))?;
             parts.extend(policies.into_iter().map(|(part, _)| part));
             let reserved = self.grants.exclusive_grants(self.now_us);
@@ -253,6 +258,14 @@ impl State<'_> {
             }
         }
         Ok(false)
+    }
+
+    /// Whether the folder `from` has hidden files, which would be in an ordinary subfolder at `to`.
+    fn would_reveal_hidden(&self, from: &str, to: &str) -> Result<bool> {
+        let [old, new] = [from, to]
+            .map(|top| format!("{}{}", top.trim_end_matches('/'), hidden_folder::SEGMENT));
+        Ok(hidden_folder::is_entered(&self.grants, &new, &old, self.now_us)
+            && self.has_keys_below(&old)?)
     }
 
     /// Returns `item` at `path`, identified by the first file that `plan` writes there.

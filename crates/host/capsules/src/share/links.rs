@@ -8,7 +8,7 @@ use super::{
     names,
     record::{LinkRecords, Terms},
 };
-use crate::{Capsules, FolderPath, access::need};
+use crate::{Capsules, FolderPath, access::need, hidden_folder};
 use althing_protocol::{
     Cause, Error, PublicKey, Result, SYS, TOKEN_ROLE, grant::PRESENT, is_prefix, v1::Grant,
 };
@@ -112,7 +112,8 @@ impl LinkGrants for Capsules {
         {
             return Ok(Arc::clone(&cached.table));
         }
-        let table = state.table_with(BTreeSet::from([*key]))?;
+        let mut table = state.table_with(BTreeSet::from([*key]))?;
+        Arc::make_mut(&mut table).reserve(state.hidden_from(key));
         let mut tables = self.links.tables.lock();
         if tables.len() >= TABLES_MAX {
             tables.clear();
@@ -283,6 +284,17 @@ impl<'a> State<'a> {
             && self.private_folder(bare) == self.private_folder(&item.path)
             && unless_broken(self.id_at(bare, self.index()))?.is_some_and(|id| id.is_none());
         Ok(if means_the_same { bare } else { &item.path })
+    }
+
+    /// Reserves the hidden folders, except those that a guest token reads by its other grants.
+    fn hidden_from(&self, key: &PublicKey) -> Vec<Grant> {
+        let is_token = self.terms(key).is_none();
+        let others = without_sharing(Arc::clone(&self.grants), key);
+        let is_holder = |hidden: &Grant| {
+            let get = need("get", &String::from_utf8_lossy(&hidden.prefix));
+            is_token && others.allows(key, &get, self.now_us)
+        };
+        hidden_folder::reservations(&self.grants, self.now_us).filter(|it| !is_holder(it)).collect()
     }
 
     fn table_with(&self, keys: BTreeSet<PublicKey>) -> Result<Arc<GrantTable>> {

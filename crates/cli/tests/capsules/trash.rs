@@ -169,6 +169,18 @@ fn a_destroyed_file_is_removed_from_snapshots_of_its_earlier_paths() {
 }
 
 #[test]
+fn destroying_a_renamed_file_names_the_versions_that_remain() {
+    let house = House::new();
+    house.put("/p/a", "first");
+    house.put("/p/a", "second");
+    house.says("file mv /p/a /p/b");
+    house.ends("file rm /p/b --for-good", 0, "althing file empty-trash /p/a");
+    assert_eq!(trashed(&house, ""), ["/p/a"]);
+    house.says("file empty-trash /p/a --yes");
+    assert_eq!(freed_chunks(&house), 2);
+}
+
+#[test]
 fn a_schedule_removes_only_its_own_snapshots() {
     let house = House::new();
     house.put("/p/a", "a");

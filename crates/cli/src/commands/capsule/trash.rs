@@ -215,6 +215,13 @@ pub(super) fn destroyed(done: &TrashStep) -> String {
             printable(&shell_word(folder))
         );
     }
+    for path in &done.earlier_paths {
+        text += &format!(
+            "\nearlier versions remain under the older name {}; to destroy them too: althing file empty-trash {}",
+            printable(path),
+            printable(&shell_word(path))
+        );
+    }
     text
 }
 
@@ -240,6 +247,7 @@ async fn steps<I: Serialize + JsonSchema>(
         sum.paths.extend(step.paths);
         sum.taken.extend(step.taken);
         sum.spared.extend(step.spared);
+        sum.earlier_paths.extend(step.earlier_paths);
         let Some(next) = step.next else { return Ok(sum) };
         input = input_after(Some(next));
     }

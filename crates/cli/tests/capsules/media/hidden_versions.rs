@@ -51,6 +51,18 @@ fn hiding_a_copy_leaves_the_history_of_the_original() {
 }
 
 #[test]
+fn hiding_leaves_the_history_of_a_file_that_had_the_name_before() {
+    let house = household();
+    house.put("/nas/letter", "first");
+    house.put("/nas/letter", "second");
+    house.says("file mv /nas/letter /nas/sent");
+    house.put("/nas/letter", "Ann's");
+    house.says(&format!("{ANN} file mv /nas/letter /home/ann/"));
+    house.says("file undelete /nas");
+    assert_eq!(house.bytes("file get /nas/letter"), b"first");
+}
+
+#[test]
 fn owner_restores_a_file_whose_replacement_was_hidden() {
     let house = household();
     house.says("token new ben --role household --out ben.token");

@@ -158,6 +158,9 @@ pub struct TrashStep {
     /// explicitly.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub spared: BTreeSet<String>,
+    /// The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub earlier_paths: BTreeSet<String>,
     /// Set if more work may remain. Pass it as `after` in the next call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
@@ -212,6 +215,7 @@ async fn undelete(
         paths: plan.paths,
         taken: plan.occupied.into_iter().take(PATHS_SHOWN_MAX).collect(),
         spared: BTreeSet::new(),
+        earlier_paths: BTreeSet::new(),
         next: plan.next,
         change,
     })
@@ -261,6 +265,7 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
         bytes: plan.bytes,
         skipped: plan.in_snapshots,
         spared: plan.spared,
+        earlier_paths: plan.earlier_paths,
         next: plan.next,
         change: capsules.conclude(&context, plan.change, input.sign).await?,
         ..TrashStep::default()

@@ -25,6 +25,8 @@ pub(crate) struct Destruction {
     pub(crate) in_snapshots: u64,
     /// Private folders that were skipped.
     pub(crate) spared: BTreeSet<String>,
+    /// Older names of the destroyed files, under which their earlier versions remain.
+    pub(crate) earlier_paths: BTreeSet<String>,
     pub(crate) next: Option<String>,
 }
 
@@ -77,6 +79,13 @@ impl Trash {
                 continue;
             }
             if request.includes_snapshots && !request.is_dry_run {
+                for draft in self.drafts_elsewhere(&version, &request.filter)? {
+                    if plan.earlier_paths.len() < PATHS_SHOWN_MAX
+                        && check.present(&*draft.path).is_some()
+                    {
+                        plan.earlier_paths.insert(draft.path.to_string());
+                    }
+                }
                 // The version itself is deleted last, because the next call finds the remaining copies through it.
                 for copy in self.other_copies(&version) {
                     if plan.spare(&check, named, &copy) {
@@ -108,6 +117,17 @@ impl Trash {
         let positions = index.census.only_in_trash(version.id).unwrap_or_default();
         let others = positions.into_iter().filter(|it| *it != version.position);
         others.filter_map(|position| index.trash.at(position)).collect()
+    }
+
+    /// The earlier versions of a file that `filter` misses. They stay, because they may be other documents that it
+    /// overwrote, and the owner has not seen them.
+    fn drafts_elsewhere(&self, version: &Version, filter: &Filter) -> Result<Vec<Version>> {
+        // The file's last version leads to all others.
+        if !version.is_file() || version.fate == Some(Fate::Overwritten) {
+            return Ok(Vec::new());
+        }
+        let drafts = self.drafts_of(version, [version.id])?.into_values();
+        Ok(drafts.filter(|it| it.id != version.id && !filter.matches(it)).collect())
     }
 
     /// Builds a change that deletes `version`, its sidecars, and any attached keys orphaned by `kv del`. Blocks.

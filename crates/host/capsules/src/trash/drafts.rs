@@ -1,4 +1,4 @@
-//! Finds the earlier versions of a file, so that they can be hidden with it.
+//! Finds the earlier versions of a file, so that they can be hidden with it, or named when it is destroyed.
 
 use super::{Fate, Position, Trash, Version, entry::COPIES_SEARCHED_MAX};
 use crate::{maintenance::Place, moves::hides, record::Record, saves::SAVE_US_MAX};
@@ -7,6 +7,7 @@ use std::{
     collections::{BTreeMap, HashSet},
     iter,
 };
+use uuid::Uuid;
 
 type Drafts = BTreeMap<Position, Version>;
 
@@ -14,8 +15,17 @@ impl Trash {
     /// The still visible versions that led up to `file`, which left its path at `position`, under any of its names.
     pub(super) fn drafts(&self, file: &Record, position: Position) -> Result<Vec<Position>> {
         let Some(last) = Version::of(position, file) else { return Ok(Vec::new()) };
-        let mut drafts = Drafts::from_iter(self.drafts_before(&last).map(|it| (it.position, it)));
-        let mut pending = Vec::from_iter(file.details.ids().chain(drafts.values().map(|it| it.id)));
+        Ok(self.drafts_of(&last, file.details.ids())?.into_keys().collect())
+    }
+
+    /// The same for the version `last`, whose capsule has had these `ids`.
+    pub(super) fn drafts_of(
+        &self,
+        last: &Version,
+        ids: impl IntoIterator<Item = Uuid>,
+    ) -> Result<Drafts> {
+        let mut drafts = Drafts::from_iter(self.drafts_before(last).map(|it| (it.position, it)));
+        let mut pending = Vec::from_iter(ids.into_iter().chain(drafts.values().map(|it| it.id)));
         let mut seen = HashSet::new();
         while let Some(id) = pending.pop() {
             if !seen.insert(id) {
@@ -35,7 +45,7 @@ impl Trash {
             }
         }
         drafts.retain(|_, version| !matches!(version.fate, Some(Fate::MovedTo(_))));
-        Ok(drafts.into_keys().collect())
+        Ok(drafts)
     }
 
     /// The versions before `last` at its path, newest first. They end at a deletion, because what came before was
@@ -53,7 +63,17 @@ impl Trash {
         let goes_on = version.fate.is_some()
             || version.id == next.id
             || version.dropped_us.abs_diff(next.modified_us) < SAVE_US_MAX;
-        goes_on.then_some(version)
+        (goes_on && !self.led_to_another_file(&version, next)).then_some(version)
+    }
+
+    /// Whether the file that replaced `version` was renamed before `next` took its path. A rename leaves no version
+    /// that would separate the two.
+    fn led_to_another_file(&self, version: &Version, next: &Version) -> bool {
+        let is_other = |id: &Uuid| *id != next.id && Some(*id) != next.replaced_by;
+        let Some(replacement) = version.replaced_by.filter(is_other) else { return false };
+        let index = self.records.index();
+        let mut names = index.census.names(replacement).take(COPIES_SEARCHED_MAX).peekable();
+        names.peek().is_some() && names.all(|name| name.path != version.path)
     }
 
     /// Whether a copy of the capsule that replaced `version` is still in the open or was edited there. Copies share a

@@ -17,7 +17,7 @@ pub(crate) struct Filter {
 }
 
 impl Filter {
-    fn matches(&self, version: &Version) -> bool {
+    pub(super) fn matches(&self, version: &Version) -> bool {
         if self.exact {
             file_of(&version.path) == self.path
         } else {

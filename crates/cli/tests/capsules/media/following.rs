@@ -19,6 +19,20 @@ fn renamed_photo_is_hidden_with_its_companions() {
 }
 
 #[test]
+fn renamed_photo_is_hidden_with_its_shortened_or_numbered_takeout_file() {
+    let house = household();
+    for names @ [photo, _] in [
+        ["PXL_20220814_100000000.jpg", "PXL_20220814_100000000.jpg.supplemental-metada.json"],
+        ["a(1).jpg", "a.jpg(1).json"],
+    ] {
+        put_all(&house, "/nas", &names);
+        house.says(&format!("file mv /nas/{photo} /nas/beach.jpg"));
+        house.says(&format!("{ANN} file mv /nas/beach.jpg /home/ann/{photo}"));
+        assert_eq!(house.paths("/nas/"), [""; 0]);
+    }
+}
+
+#[test]
 fn ordinary_move_leaves_what_is_shared_or_more_private() {
     let house = household();
     let staying = ["._a.jpg", "@eaDir/a.jpg/XL.jpg", "a.dng", "a.json", "a.mov", "a.xmp"];

@@ -138,11 +138,7 @@ async fn named_after(
     context: &Context,
     file: &Route,
 ) -> Result<BTreeMap<String, String>> {
-    let mut destinations = BTreeMap::new();
-    for path in describing_paths(&file.from) {
-        let to = beside(file, &path);
-        destinations.insert(path, to);
-    }
+    let mut destinations = names::describing_routes(file);
     destinations.extend(system_paths(&file.from).into_iter().zip(system_paths(&file.to)));
     let previews = preview_folder(&file.from);
     for path in media.capsules.paths_starting_with(context, &previews).await? {

@@ -3,6 +3,7 @@
 use crate::{MediaKind, XMP_SUFFIXES, dates::xmp_paths, pair, takeout};
 use althing_capsules::moves::Route;
 use althing_media_kinds::is_clutter;
+use std::collections::BTreeMap;
 
 /// What QNAP's previews and macOS's attribute files have before the photo's name.
 const NAME_PREFIXES: [&str; 7] = [
@@ -83,6 +84,20 @@ pub(super) fn system_paths(file: &str) -> Vec<String> {
 /// `a.xmp` may describe `a.jpg` or `a.mov`. It is hidden with either, because it may have that file's position.
 pub(super) fn describing_paths(file: &str) -> Vec<String> {
     [xmp_paths(file), takeout::json_paths(file)].concat()
+}
+
+/// Maps each of the [`describing_paths`] of a moving file to one at its destination.
+pub(super) fn describing_routes(file: &Route) -> BTreeMap<String, String> {
+    let mut routes = BTreeMap::new();
+    routes.extend(xmp_paths(&file.from).into_iter().map(|it| (it.clone(), beside(file, &it))));
+    let known = takeout::json_paths(&file.to);
+    for path in takeout::json_paths(&file.from) {
+        // Takeout shortens and numbers its names, so the same ending may not fit the photo's new name.
+        let to = beside(file, &path);
+        let usual = known.first().filter(|_| !known.contains(&to));
+        routes.insert(path, usual.cloned().unwrap_or(to));
+    }
+    routes
 }
 
 /// Returns the folder in which a Synology NAS keeps the previews of `file`.

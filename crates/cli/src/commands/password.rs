@@ -28,10 +28,10 @@ pub(crate) enum Command {
     New {
         /// A name for the device, such as laptop
         device: String,
-        /// Set up a phone, which reaches only this folder [default: /camera/PERSON/DEVICE]
+        /// Set up a phone, which reaches only this folder [default: that of your earlier phone, or /camera/PERSON/DEVICE]
         #[arg(long, value_name = "FOLDER")]
         camera: Option<Option<String>>,
-        /// Do not make the folder private; its default is then /photos/PERSON-DEVICE
+        /// Do not make the folder private; a first one is then /photos/PERSON-DEVICE
         #[arg(long, requires = "camera")]
         shared: bool,
         /// Confirm that this is the phone that had the name before; it keeps its folder

@@ -23,7 +23,8 @@ pub struct PasswordCreateInput {
     /// Sets up a phone, whose password reaches only its camera folder.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub camera: bool,
-    /// The camera folder. Default: `/camera/PERSON/DEVICE`, or `/photos/PERSON-DEVICE` if `shared`.
+    /// The camera folder. Default: that of the caller's earlier phone, or else `/camera/PERSON/DEVICE`, or
+    /// `/photos/PERSON-DEVICE` if `shared`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
     /// Does not make the camera folder private.

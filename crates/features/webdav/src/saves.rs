@@ -19,7 +19,7 @@ use crate::{
 };
 use althing_capsules::{
     Attributes, Received,
-    camera::Delivery,
+    camera::{Delivery, Sender},
     moves::{MoveInput, Route},
     saves::{Evidence, Successor},
 };
@@ -78,7 +78,7 @@ pub(crate) async fn put(drive: &Drive, put: Put<'_>, editor: &Editor<'_>) -> Res
         let evidence = evidence.unwrap_or(Evidence::Locked);
         change = capsules.as_save(context, change, path, evidence).await?;
     }
-    let delivery = Delivery { if_revision: revision, ..Delivery::default() };
+    let delivery = Delivery { sender: Sender::Drive, if_revision: revision, ..Delivery::default() };
     Ok(capsules.deliver(context, change, delivery).await?.require_stored(path)?.index)
 }
 

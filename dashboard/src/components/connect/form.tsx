@@ -75,7 +75,9 @@ export function ConnectForm({ kind, taken, phones, close }: Props) {
               value={folder}
               onInput={(event) => setFolder(event.currentTarget.value)}
             />
-            <small>If you leave this empty, the phone gets a folder of its own.</small>
+            <small>
+              If you leave this empty, it joins your earlier phone, or else gets a new folder.
+            </small>
           </label>
         </>
       )}

@@ -3,7 +3,11 @@
 use super::device::Device;
 use crate::camera::{AS_ANN, photos, tidy, with_roll};
 use althing_harness::House;
-use std::{fs, process::Command};
+use serde_json::Value;
+use std::{
+    fs,
+    process::{Command, ExitStatus},
+};
 
 struct Phone<'a> {
     house: &'a House,
@@ -16,6 +20,10 @@ impl<'a> Phone<'a> {
     fn new(house: &'a House, device: &str) -> Self {
         let made =
             house.json(&format!("{AS_ANN} password new {device} --camera /photos/cam --shared"));
+        Self::with_password(house, &made)
+    }
+
+    fn with_password(house: &'a House, made: &Value) -> Self {
         let url = format!("{}/dav/photos/cam/", house.url);
         let phone = Self { house, url, obscured_password: String::new() };
         let obscure = format!("obscure {}", made["password"].as_str().unwrap());
@@ -25,6 +33,12 @@ impl<'a> Phone<'a> {
     /// Runs a command that must report no error, and returns all its output.
     #[track_caller]
     fn rclone(&self, line: &str) -> String {
+        let (status, said) = self.try_rclone(line);
+        assert!(status.success() && !said.contains("ERROR"), "rclone {line}: {said}");
+        said
+    }
+
+    fn try_rclone(&self, line: &str) -> (ExitStatus, String) {
         let ran = Command::new("rclone")
             .args(line.split(' '))
             .args(["--config=", "--retries=1", "--low-level-retries=1"])
@@ -35,9 +49,7 @@ impl<'a> Phone<'a> {
             .current_dir(self.house.user.path(""))
             .output()
             .expect("rclone must be installed");
-        let said = String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap();
-        assert!(ran.status.success() && !said.contains("ERROR"), "rclone {line}: {said}");
-        said
+        (ran.status, String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap())
     }
 
     #[track_caller]
@@ -124,4 +136,35 @@ fn a_new_phone_cannot_mistake_dot_files_for_a_restore() {
     assert!(reply.status == 403 && reply.body.contains("to restore photos"), "{}", reply.body);
     phone.does("PUT /photos/cam/a.jpg", &[], "photo");
     phone.does("GET /photos/cam/.nomedia", &[], "");
+}
+
+#[test]
+fn a_computer_cannot_replace_or_clean_up_a_photo_of_the_same_name() {
+    let house = with_roll();
+    Phone::new(&house, "phone").rclone("copy roll :webdav:");
+    tidy(&house);
+    let laptop = house.json(&format!("{AS_ANN} password new laptop"));
+    house.user.write("card/kept.jpg", "from the camera's card");
+    let (status, said) = Phone::with_password(&house, &laptop).try_rclone("copy card :webdav:");
+    assert!(!status.success() && said.contains("replaces no file"), "{said}");
+    assert_eq!(photos(&house), ["kept.jpg"]);
+    assert_eq!(house.says("file get /photos/cam/kept.jpg"), "kept");
+}
+
+#[test]
+fn a_new_phone_joins_the_folder_that_knows_what_was_hidden() {
+    let house = with_roll();
+    Phone::new(&house, "old").rclone("copy roll :webdav:");
+    tidy(&house);
+    house.says(&format!("{AS_ANN} password revoke old"));
+    let set_up = |flags: &str| house.json(&format!("{AS_ANN} password new {flags}"));
+    let made = set_up("new --camera --shared");
+    assert_eq!(made["folder"], "/photos/cam");
+    Phone::with_password(&house, &made).rclone("copy roll :webdav:");
+    assert_eq!(photos(&house), ["kept.jpg"]);
+
+    assert_eq!(set_up("work --camera")["folder"], "/camera/ann/work");
+    set_up("tablet --camera /photos/tablet --shared");
+    let line = format!("{AS_ANN} password new next --camera --shared");
+    house.ends(&line, 5, "/photos/cam and /photos/tablet");
 }

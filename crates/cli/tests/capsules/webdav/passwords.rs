@@ -151,6 +151,11 @@ fn a_phone_is_refused_rather_than_shown_fewer_photos() {
     let refused = phone.at(&house.user).send("PROPFIND /cam/", &[], "");
     assert!(refused.status == 403 && refused.body.contains("restored"), "{}", refused.body);
     house.soon("status", "ann/phone is paused");
+    house.says("camera dismiss ann/phone");
+    house.soon("camera list --json", r#""dismissed": true"#);
+    assert_eq!(status(&phone.at(&house.user), "PROPFIND /cam/"), 403);
+    house.soon("camera list --json", r#""dismissed": false"#);
+    house.soon("status", "ann/phone is paused");
     let phone = device(&house.user, &house.json(&format!("{SET_UP} --same-phone")));
     assert!(phone.send("PROPFIND /cam/", &[], "").body.contains("a.jpg"));
 

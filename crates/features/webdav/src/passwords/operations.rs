@@ -85,7 +85,8 @@ async fn create(
     let present = replaced.and_then(|it| it.device.folder.as_deref()).or(known);
     check_same_phone(&input, present.is_some())?;
     let folder = if input.camera || present.is_some() {
-        let setup = Setup { passwords: &passwords, context: &context, person: &person };
+        let setup =
+            Setup { passwords: &passwords, context: &context, person: &person, phones: &phones };
         Some(setup.run(&input, present).await?)
     } else {
         None

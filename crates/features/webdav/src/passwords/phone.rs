@@ -13,6 +13,7 @@ use althing_capsules::{
 use althing_operations::{Context, Freshness, text::shell_word};
 use althing_protocol::{Error, Result, SYS, grant::NOBODY, is_prefix, sys, v1::Grant};
 use althing_realm::{GrantTable, View, access::is_private, kv};
+use std::collections::{BTreeMap, BTreeSet};
 
 const METHODS: [&str; 4] = ["get", "list", "put", "delete"];
 
@@ -21,6 +22,8 @@ pub(super) struct Setup<'a> {
     pub(super) passwords: &'a Passwords,
     pub(super) context: &'a Context,
     pub(super) person: &'a Person,
+    /// The folders of the person's phones, also of revoked ones, by device.
+    pub(super) phones: &'a BTreeMap<String, FolderPath>,
 }
 
 impl Setup<'_> {
@@ -43,7 +46,11 @@ impl Setup<'_> {
     ) -> Result<String> {
         let name = &self.person.name;
         let personal = format!("/camera/{name}");
-        let folder = match input.folder.as_deref().or(present) {
+        let known = match input.folder.as_deref().or(present) {
+            Some(folder) => Some(folder),
+            None => self.earlier_folder(input)?,
+        };
+        let folder = match known {
             Some(folder) => parse_folder(folder)?,
             None if input.shared => format!("/photos/{name}-{}", input.device),
             None => format!("{personal}/{}", input.device),
@@ -75,6 +82,25 @@ impl Setup<'_> {
             self.reserve(&folder, self.context, &grants).await?;
         }
         Ok(folder)
+    }
+
+    /// A new phone usually has the old one's photos. Only the old folder knows which of them were hidden or deleted.
+    fn earlier_folder(&self, input: &PasswordCreateInput) -> Result<Option<&str>> {
+        let (grants, now_us) = self.passwords.capsules.realm().grants()?;
+        let fits = |folder: &&str| {
+            is_private(&grants, folder.as_bytes(), now_us) != input.shared
+                && self.check_rights(folder).is_ok()
+        };
+        let folders = self.phones.values().map(|folder| folder.trim_end_matches('/'));
+        let mut folders = BTreeSet::from_iter(folders.filter(fits));
+        if folders.len() > 1 {
+            return Err(Error::conflict(format!(
+                "your phones send to {}; name the camera folder of the phone that this one replaces, so that \
+                 hidden and deleted photos stay out, or else a new one",
+                Vec::from_iter(folders).join(" and ")
+            )));
+        }
+        Ok(folders.pop_first())
     }
 
     fn check_rights(&self, folder: &str) -> Result<()> {

@@ -27,6 +27,9 @@ pub enum Sender {
     /// Sees the real files, and must be told if the upload was left out.
     #[default]
     Person,
+    /// Sees the real files too, but cannot be told of another name. It would take the file at the requested path for
+    /// its own, and rclone deletes that one if the size is wrong.
+    Drive,
     /// Sees the upload under its name from now on, whatever becomes of it.
     SyncClient {
         /// As in [`SyncClient::new`].
@@ -195,11 +198,20 @@ impl Arrival {
     fn plan(&self, memory: &Memory<'_>, lost: Option<&Found>) -> Result<Plan> {
         let wanted = self.target.path.as_str();
         let mut verdict = match self.delivery.sender {
-            Sender::Person => self.judge_for_person(memory)?,
+            Sender::Person | Sender::Drive => self.judge_for_person(memory)?,
             Sender::SyncClient { .. } => self.judge_for_sync_client(memory)?,
         };
         if let Some(lost) = lost {
             verdict = Verdict::Store(memory.slot_for_lost(wanted, lost, &verdict)?);
+        }
+        if let Verdict::Store(slot) = &verdict
+            && slot.path != wanted
+            && self.delivery.sender == Sender::Drive
+        {
+            return Err(Error::conflict(format!(
+                "file {wanted} was not stored: a camera folder replaces no file; choose another name, or use \
+                 `althing file put`, which keeps both"
+            )));
         }
         let kept = memory.kept_copy(wanted, sent_hash(&self.record), &verdict)?;
         let mut receipts = memory.content_receipt(wanted, &self.record, &verdict)?;
@@ -223,7 +235,7 @@ impl Arrival {
     fn judge(&self, memory: &Memory<'_>) -> Result<Verdict> {
         let hash = sent_hash(&self.record);
         // A person who may not read cannot be told that the upload was left out.
-        let is_plain = self.delivery.sender == Sender::Person
+        let is_plain = !matches!(self.delivery.sender, Sender::SyncClient { .. })
             && (is_transient(&self.target.path) || !may(&self.context, "get", &self.target.path));
         if self.delivery.again || is_plain || self.record.size() == 0 {
             return memory.slot(&self.target.path, hash).map(Verdict::Store);

@@ -145,7 +145,11 @@ impl Capsules {
                 self.renew_check_in(client, folder).await;
                 return Ok(());
             }
-            Some(PhoneState::Halted) => "the house was restored, and may lack its latest photos",
+            Some(PhoneState::Halted) => {
+                // This ends a dismissal, or nobody would learn that the phone is back and refused.
+                self.renew_check_in(client, folder).await;
+                "the house was restored, and may lack its latest photos"
+            }
             Some(PhoneState::Revoked) | None => "its camera folder has no record of it",
         };
         Err(Error::denied(format!(

@@ -31,7 +31,9 @@ impl RequestFacts {
 
     /// Checks a call of the operation with the registered name `operation`.
     pub(crate) async fn allow(self, operation: &str, calls: &HostCalls) -> Result<()> {
-        if !may_move_device(operation, &calls.code.version) {
+        // Any other extension may turn an event into a command.
+        let is_unintended_event = self.may_be_unintended && operation == EVENTS_PUBLISH.name();
+        if !is_unintended_event && !may_move_device(operation, &calls.code.version) {
             return Ok(());
         }
         // A reload ends an extension's demands. A request that is still draining must not bring one back.
@@ -47,7 +49,7 @@ impl RequestFacts {
 
     fn check(self, operation: &str, has_events: bool) -> Result<()> {
         let reason = if self.may_be_unintended {
-            "a visitor's GET or HEAD must not command a device, since any link can cause one; use POST".to_owned()
+            "a visitor's GET or HEAD must not command a device or publish an event, since any link can cause one; use POST".to_owned()
         } else if has_events && operation == DEMAND {
             // An extension has one demand per device. A tap on "open" would erase the "closed" that a leak caused.
             "a request must not replace the demands of this extension's events; publish an event to one of \

@@ -2,7 +2,7 @@
 
 use crate::{LEASE_TTL, PUT, probe::Probe};
 use althing_extensions::{Extensions, HttpBody, Sender, provides_import};
-use althing_protocol::{Kind::Invalid, sys, v1};
+use althing_protocol::{Kind::Invalid, PublicKey, sys, v1};
 use althing_realm::Freshness;
 use althing_test_host::{TestHost, TestNode, refused, until};
 use althing_testing::compiled;
@@ -142,6 +142,13 @@ async fn an_app_hears_what_its_requests_publish() {
     let has_heard =
         async || shop.logged("info").await.iter().any(|event| event["payload"] == "rang");
     until("on-event has run", has_heard).await;
+
+    let body = Full::new(Bytes::new()).map_err(|never| match never {});
+    let link = Request::get("http://shop.localhost/").body(HttpBody::new(body)).unwrap();
+    let ann = Sender::Visitor { name: "ann".to_owned(), key: PublicKey::default() };
+    extensions.serve("shop", ann, link).await.into_body().collect().await.unwrap();
+    let calls = shop.query("audit").await["calls"].to_string();
+    assert!(calls.contains("must not command a device or publish an event"), "{calls}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

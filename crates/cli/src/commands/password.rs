@@ -11,6 +11,8 @@ const ONLY_HERE: &str =
     "this address works only on the node's machine; `althing address` says how to let others in";
 const ONLY_UPLOADS: &str = "this password is for uploads, and sees only this phone's photos; to get photos \
     back, use the page, or a password made without --camera under another device name";
+const NOT_FOR_BACKUPS: &str = "this password can change and delete your files, so give a phone's \
+    backup app one that is made with --camera";
 
 /// Give a desktop or a phone its own WebDAV password
 #[derive(Debug, clap::Subcommand)]
@@ -80,9 +82,7 @@ async fn create(context: &Context, input: &PasswordCreateInput) -> Outcome {
     if created.is_replacement {
         context.out.note(&format!("the earlier password of {} no longer works", input.device));
     }
-    if created.folder.is_some() {
-        context.out.note(ONLY_UPLOADS);
-    }
+    context.out.note(if created.folder.is_some() { ONLY_UPLOADS } else { NOT_FOR_BACKUPS });
     if let Some(advice) = &created.advice {
         context.out.note(&printable(advice));
     }
@@ -90,8 +90,8 @@ async fn create(context: &Context, input: &PasswordCreateInput) -> Outcome {
         context.out.note(ONLY_HERE);
     }
     context.out.note(&format!(
-        "the password is shown only once; to revoke it, run: althing password revoke {}",
-        input.device
+        "the password is shown only once; to revoke it, run: althing password revoke {} --person {}",
+        input.device, created.user
     ));
     Ok(())
 }

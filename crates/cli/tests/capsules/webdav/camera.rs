@@ -152,6 +152,18 @@ fn a_computer_cannot_replace_or_clean_up_a_photo_of_the_same_name() {
 }
 
 #[test]
+fn a_sync_leaves_an_empty_album() {
+    let house = with_roll();
+    let phone = Phone::new(&house, "phone");
+    phone.rclone("copy roll :webdav:");
+    let made = house.json(&format!("{AS_ANN} password new laptop"));
+    let laptop = Device::signing_in(&house.user, "ann", made["password"].as_str().unwrap());
+    laptop.does("MKCOL /photos/cam/Holiday/", &[], "");
+    phone.rclone("sync roll :webdav:");
+    assert_eq!(laptop.send("PROPFIND /photos/cam/Holiday/", &[], "").status, 207);
+}
+
+#[test]
 fn a_new_phone_joins_the_folder_that_knows_what_was_hidden() {
     let house = with_roll();
     Phone::new(&house, "old").rclone("copy roll :webdav:");

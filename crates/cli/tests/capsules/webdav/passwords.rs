@@ -59,6 +59,19 @@ fn a_password_follows_the_rights_of_its_person() {
 }
 
 #[test]
+fn only_its_holder_sees_an_empty_private_folder() {
+    let house = household();
+    house.says("private add /home/ben ben");
+    let [ann, ben] = ["ann", "ben"].map(|name| {
+        device(&house.user, &house.json(&format!("--token-file {name} password new laptop")))
+    });
+    assert!(ben.send("PROPFIND /home/", &[], "").body.contains("/dav/home/ben/"));
+    assert_eq!(status(&ann, "PROPFIND /home/"), 404);
+    ben.does("PUT /home/ben/diary", &[], "Ben's");
+    assert_eq!(ben.send("PROPFIND /home/", &[], "").body.matches("/dav/home/ben/").count(), 1);
+}
+
+#[test]
 fn members_manage_only_their_own_passwords_and_guests_have_none() {
     let house = household();
     let laptop = device(&house.user, &house.json("--token-file ann password new laptop"));

@@ -1,4 +1,4 @@
-//! Lets a caller whose rights begin deep in the tree walk there from the root.
+//! Lets a caller walk from the root to her private folders, and to rights that begin deep in the tree.
 
 use super::{Entry, Files};
 use crate::request::parent_of;
@@ -7,7 +7,7 @@ use althing_protocol::{Result, SYS};
 use std::collections::BTreeMap;
 
 impl Files {
-    /// The places that the caller may use, but that no listing leads to. They come from its own grants, so the
+    /// The places that the caller may use, but that a listing may not lead to. They come from its own grants, so the
     /// folders on the way reveal nothing.
     pub(super) fn entrances(&self) -> Result<Vec<FolderPath>> {
         if let Some(phone) = &self.phone {
@@ -25,7 +25,9 @@ impl Files {
             }
             let folder = FolderPath::new(path);
             let is_usable = ["list", "get", "put"].iter().any(|method| self.may(method, &folder));
-            if is_usable && !self.may("list", &FolderPath::new(parent_of(path))) {
+            // Its holder must find a private folder while it is empty, or she makes a public one beside it.
+            let is_private = grants.exclusive_grants(now_us).any(|it| it.prefix == grant.prefix);
+            if is_usable && (is_private || !self.may("list", &FolderPath::new(parent_of(path)))) {
                 entrances.push(folder);
             }
         }

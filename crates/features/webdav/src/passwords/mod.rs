@@ -108,7 +108,7 @@ impl Passwords {
 fn refused() -> Error {
     Error::denied(
         "the user name or password is missing, wrong or revoked; make a device password on the page, or with \
-         `althing password new DEVICE`",
+         `althing password new DEVICE`, adding --camera for a phone",
     )
 }
 

@@ -125,8 +125,8 @@ fn check_same_phone(input: &PasswordCreateInput, is_known: bool) -> Result<()> {
     let device = &input.device;
     match (is_known, input.same_phone) {
         (true, false) => Err(Error::conflict(format!(
-            "you have set up a phone as {device} before, and another one would skip photos under that name; choose \
-             another name, or add --same-phone if it is the same phone and has not been reset"
+            "you have set up a phone as {device} before, and another one would skip photos under that name; add \
+             --same-phone if it is the same phone and has not been reset, or else use --camera and another name"
         ))),
         (false, true) => Err(Error::not_found(format!(
             "the house has no record of your phone {device}; check the name, or leave out --same-phone and make a \

@@ -210,7 +210,7 @@ impl Arrival {
         {
             return Err(Error::conflict(format!(
                 "file {wanted} was not stored: a camera folder replaces no file; choose another name, or use \
-                 `althing file put`, which keeps both"
+                 `althing file put`, which keeps both there"
             )));
         }
         let kept = memory.kept_copy(wanted, sent_hash(&self.record), &verdict)?;

@@ -183,6 +183,14 @@ impl Capsules {
     }
 }
 
+/// Whether a client may really delete `file`. An empty folder may be an album that somebody has just made.
+fn is_scratch(file: &Found) -> bool {
+    match file.path.strip_suffix('/') {
+        Some(folder) => is_transient(folder),
+        None => !is_memorable(&file.path, &file.record),
+    }
+}
+
 impl Memory<'_> {
     fn seen(&self, client: &SyncClient, path: &str) -> Result<Seen> {
         let Some(name) = self.name(client, path)? else { return Ok(Seen::Actual) };
@@ -208,7 +216,7 @@ impl Memory<'_> {
         };
         let mut removed = None;
         if let Some(file) = meant
-            && (!is_memorable(&file.path, &file.record) || self.was_copied(client, &file)?)
+            && (is_scratch(&file) || self.was_copied(client, &file)?)
         {
             removed = Some(file.path);
         }

@@ -232,8 +232,8 @@ impl Capsules {
         let looked = self.inspect(context.read, move |this, view| {
             if this.is_withheld(&caller, view, &path)? {
                 return Err(Error::not_found(format!(
-                    "file {path}: a link shows no preview folders, and no sidecar without its photo; ask for a \
-                     link to this file"
+                    "file {path}: a link shows no previews or deleted files, and no sidecar without its photo; ask \
+                     for a link to this file"
                 )));
             }
             let live = mount::of(view, &path)?.and_then(|mount| mount::live(&mount, &path));

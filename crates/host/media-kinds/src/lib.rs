@@ -62,6 +62,11 @@ impl MediaKind {
 
 /// Whether `path` is a thumbnail, a deleted file or an unfinished one that a NAS, phone or desktop keeps among photos.
 pub fn is_clutter(path: &str) -> bool {
+    is_leftover(path) || litter::is_temporary(path)
+}
+
+/// Whether `path` is, or lies in, another system's previews, trash or old versions. These outlast a deleted photo.
+pub fn is_leftover(path: &str) -> bool {
     const FOLDERS: [&str; 9] = [
         "#recycle",
         "#snapshot",
@@ -77,11 +82,10 @@ pub fn is_clutter(path: &str) -> bool {
     path.to_ascii_lowercase().split('/').any(|name| {
         FOLDERS.contains(&name) || PREFIXES.iter().any(|prefix| name.starts_with(prefix))
     }) || is_in_preview_folder(path)
-        || litter::is_temporary(path)
 }
 
 /// Whether `path` is, or lies in, a folder where a NAS or a phone keeps previews.
-pub fn is_in_preview_folder(path: &str) -> bool {
+fn is_in_preview_folder(path: &str) -> bool {
     const FOLDERS: [&str; 4] = ["@eaDir", "@__thumb", ".@__thumb", ".thumbnails"];
     path.split('/').any(|name| FOLDERS.iter().any(|folder| name.eq_ignore_ascii_case(folder)))
 }

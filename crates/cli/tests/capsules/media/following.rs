@@ -33,6 +33,17 @@ fn renamed_photo_is_hidden_with_its_shortened_or_numbered_takeout_file() {
 }
 
 #[test]
+fn photo_renamed_by_a_copy_and_a_delete_is_hidden_with_its_old_previews() {
+    let house = household();
+    put_all(&house, "/nas", &["a.jpg", "@eaDir/a.jpg/XL.jpg", "a.jpg.xmp"]);
+    house.says("file cp /nas/a.jpg /nas/b.jpg");
+    house.says("file rm /nas/a.jpg");
+    house.says(&format!("{ANN} file mv /nas/b.jpg /home/ann/"));
+    assert_eq!(house.paths("/"), [""; 0]);
+    assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/b.jpg.xmp")), b"a.jpg.xmp");
+}
+
+#[test]
 fn ordinary_move_leaves_what_is_shared_or_more_private() {
     let house = household();
     let staying = ["._a.jpg", "@eaDir/a.jpg/XL.jpg", "a.dng", "a.json", "a.mov", "a.xmp"];
@@ -47,7 +58,14 @@ fn ordinary_move_leaves_what_is_shared_or_more_private() {
 #[test]
 fn guest_sees_no_previews_and_no_sidecars_of_a_deleted_photo() {
     let house = household();
-    let withheld = ["@eaDir/gone.jpg/XL.jpg", ".thumbnails/gone.jpg", "gone.jpg.xmp", "gone.xmp"];
+    let withheld = [
+        "@eaDir/gone.jpg/XL.jpg",
+        ".thumbnails/gone.jpg",
+        "gone.jpg.xmp",
+        "gone.xmp",
+        "#recycle/gone.jpg",
+        ".trashed-1-gone.jpg",
+    ];
     put_all(&house, "/nas", &withheld);
     put_all(&house, "/nas", &["gone.jpg", "b.jpg", "b.jpg.json", "b.xmp"]);
     house.says("share new /nas --positions --out link");

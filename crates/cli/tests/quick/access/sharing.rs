@@ -174,12 +174,15 @@ fn hiding_ends_a_link() {
 
 #[test]
 fn hiding_within_a_private_folder_ends_a_link_too() {
-    let home = Home::with_files(&["/mine/roll/a", "/mine/roll/b"]);
+    let home = Home::with_files(&["/mine/roll/a", "/mine/roll/b", "/party/c"]);
     home.does("private add /mine local; share new /mine/roll/a --out one");
-    home.share_with_guests("/mine");
-    home.does("file mv /mine/roll/a /mine/hidden/a");
-    home.guests_see(&["/mine/roll/b"]);
+    home.does("share new /mine --out link");
+    home.token("page", "--grant sys/get|list|present --prefix /mine");
+    home.does("file mv /mine/roll/a /mine/hidden/a; file mv /party /mine/hidden/");
     assert!(!home.can_open("one", "/mine/hidden/a"));
+    for name in ["link", "page"] {
+        assert!(home.can_open(name, "/mine/roll/b") && !home.can_open(name, "/mine/hidden/a"));
+    }
     for line in ["file list /mine --recursive", "kv list /mine/"] {
         let listed = home.does(&format!("as link {line}"));
         assert!(listed.contains("roll/b") && !listed.contains("hidden"), "{listed}");
@@ -187,9 +190,9 @@ fn hiding_within_a_private_folder_ends_a_link_too() {
 
     home.does("share new /mine/hidden/a --out deliberate");
     assert!(home.can_open("deliberate", "/mine/hidden/a"));
-    home.refuses("file mv /mine/hidden/a /mine/roll/a", "less private than /mine/hidden");
+    home.refuses("file mv /mine/hidden/party /mine/", "less private than /mine/hidden");
     home.does("file mv /mine /open --widen");
-    home.guests_see(&[]);
+    assert!(!home.can_open("link", "/open/hidden/a"));
 }
 
 #[test]

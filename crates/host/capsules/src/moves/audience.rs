@@ -5,6 +5,7 @@ use crate::{
     Rule,
     access::{GET_RAW, need},
     hidden_folder, mount,
+    share::may_be_link,
 };
 use althing_machine::Subject;
 use althing_protocol::{
@@ -38,6 +39,10 @@ pub(super) fn shuts_out(table: &GrantTable, from: &str, to: &str, now_us: u64) -
 /// A snapshot of the grants and links that decide who reads files.
 pub(crate) struct Audiences {
     table: Arc<GrantTable>,
+    /// The same with the hidden folders reserved, as links meet it.
+    guest_table: GrantTable,
+    /// The table without links, which tells their keys from those of people.
+    stored: Arc<GrantTable>,
     now_us: u64,
     by_prefix: HashMap<Vec<u8>, Vec<Grant>>,
 }
@@ -75,7 +80,17 @@ impl Audiences {
                 by_prefix.entry(grant.prefix.clone()).or_default().push(grant.clone());
             }
         }
-        Ok(Self { table, now_us, by_prefix })
+        let mut guest_table = GrantTable::clone(&table);
+        guest_table.reserve(hidden);
+        let (stored, _) = realm.grants()?;
+        Ok(Self { table, guest_table, stored, now_us, by_prefix })
+    }
+
+    fn table_of(&self, subject: Subject<'_>) -> &GrantTable {
+        match subject {
+            Subject::Key(key) if may_be_link(&self.stored, key) => &self.guest_table,
+            _ => &self.table,
+        }
     }
 
     /// The grants that cover `path`, innermost first.
@@ -118,8 +133,9 @@ impl Audiences {
             return true;
         }
         self.table.subjects().any(|subject| {
+            let table = self.table_of(subject);
             ["get", "list", GET_RAW].into_iter().any(|method| {
-                let may = |path: &str| self.table.allows(subject, &need(method, path), self.now_us);
+                let may = |path: &str| table.allows(subject, &need(method, path), self.now_us);
                 let gains = |route: &Route| may(&route.to) && !may(&route.from);
                 gains(companion) && !gains(photo)
             })
@@ -171,7 +187,8 @@ impl Audiences {
         let keeps_transforms = transforms == new_rule.transforms(Trigger::OnRead);
         let mount_program = mount::of(view, to)?.map(|mount| mount.program);
         for subject in self.table.subjects() {
-            let may = |method, path| self.table.allows(subject, &need(method, path), self.now_us);
+            let table = self.table_of(subject);
+            let may = |method, path| table.allows(subject, &need(method, path), self.now_us);
             let gains = |method| may(method, to.as_str()) && !may(method, from);
             // A link may follow the file, so it counts although it does not cover the new path yet.
             let is_filtered = !transforms.is_empty() && may("get", from) && !may(GET_RAW, from);

@@ -204,8 +204,13 @@ impl FileMove {
                 photo.from
             ))
         };
-        for Route { from, to } in finder.routes(context, photo).await? {
-            if !capsules.gives_away(context, &from, &photo.to)? {
+        let mut routes = finder.routes(context, photo).await?;
+        for from in capsules.earlier_names(&photo.from).await? {
+            routes.extend(finder.own_routes(context, &Route { from, to: photo.to.clone() }).await?);
+        }
+        for Route { from, to } in routes {
+            let is_planned = all.change.txn.writes.contains_key(&from);
+            if is_planned || !capsules.gives_away(context, &from, &photo.to)? {
                 continue;
             }
             let to = capsules.resolve(context, &to).await?;

@@ -83,7 +83,7 @@ fn without_sharing(mut table: Arc<GrantTable>, key: &PublicKey) -> Arc<GrantTabl
 }
 
 /// Whether `key` is a guest token, or is unknown to the `stored` grants, like every other link.
-pub(super) fn may_be_link(stored: &GrantTable, key: &PublicKey) -> bool {
+pub(crate) fn may_be_link(stored: &GrantTable, key: &PublicKey) -> bool {
     !is_named(stored, key) || !guest_grants(stored, key).is_empty()
 }
 

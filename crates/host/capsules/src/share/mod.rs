@@ -29,8 +29,8 @@ mod withheld;
 
 pub(crate) use blanking::{Scans, hides_metadata};
 pub use link::{Link, Positions};
-pub(crate) use links::Links;
 pub use links::common_folder;
+pub(crate) use links::{Links, may_be_link};
 pub(crate) use moves::Move;
 pub use record::RECORDS;
 pub(crate) use rights::Rights;

@@ -1,9 +1,9 @@
-//! Previews and sidecars outlast a deleted photo, so a shared folder shows no preview folders, and a sidecar only
-//! along with its photo.
+//! Previews, sidecars and a NAS's trash outlast a deleted photo. So a shared folder shows a sidecar only along with its
+//! photo, and the others not at all.
 
 use super::Rights;
 use crate::Capsules;
-use althing_media_kinds::{MediaKind, is_in_preview_folder};
+use althing_media_kinds::{MediaKind, is_leftover};
 use althing_operations::Context;
 use althing_protocol::Result;
 use althing_realm::View;
@@ -17,7 +17,7 @@ impl Capsules {
     /// # Errors
     /// When the state cannot be read.
     pub fn is_withheld(&self, context: &Context, view: &View, path: &str) -> Result<bool> {
-        if !is_in_preview_folder(path) && self.photo_of(path).is_none() {
+        if !is_leftover(path) && self.photo_of(path).is_none() {
             return Ok(false);
         }
         self.is_withheld_from(&Rights::of(&self.realm, context)?, view, path)
@@ -30,9 +30,9 @@ impl Capsules {
         path: &str,
     ) -> Result<bool> {
         let Some(below) = rights.below_shared_folder(path) else { return Ok(false) };
-        if is_in_preview_folder(path) {
+        if is_leftover(path) {
             // Somebody may share such a folder on purpose.
-            return Ok(is_in_preview_folder(below));
+            return Ok(is_leftover(below));
         }
         let Some(photo) = self.photo_of(path) else { return Ok(false) };
         Ok(!self.shows_photo(rights, view, &photo)?)

@@ -124,7 +124,8 @@ impl Apps {
 
 fn not_installed(name: &str) -> Error {
     Error::not_found(format!(
-        "there is no app called {}; the page and `althing app list` show the installed ones",
+        "there is no app called {}, or it still awaits an owner's approval; the page and `althing app list` show \
+         those that run",
         quoted(name)
     ))
 }

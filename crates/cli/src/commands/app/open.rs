@@ -10,6 +10,8 @@ use std::{
 };
 use tokio::{process::Command, time::timeout};
 
+const ONLY_HERE: &str =
+    "it works only on this machine; on another device, tap the app's tile on the page";
 const IS_MAC: bool = cfg!(target_os = "macos");
 /// The opener may run for as long as the browser does. If it fails, it does so early.
 const OPENER_WAIT: Duration = Duration::from_secs(1);
@@ -46,6 +48,9 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         context.out.note("your browser is opening this address; for another browser, use --print");
     } else {
         context.out.note("open this address in a browser; it works once, within a minute");
+        if opened.url.contains(".localhost") {
+            context.out.note(ONLY_HERE);
+        }
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use crate::{
     },
     prelude::*,
 };
-use althing_extensions::{Extension, Manifest};
+use althing_extensions::{Extension, Manifest, VersionShown};
 
 /// The value that empties a list.
 const NONE: &str = "none";
@@ -65,6 +65,12 @@ pub(super) fn complete(
 pub(super) fn needs_approval(extension: &Extension) -> bool {
     let versions = extension.active.as_ref().zip(extension.staged.as_ref());
     extension.inherits_data() || versions.is_some_and(|(old, new)| new.publisher != old.publisher)
+}
+
+/// The paths for webhooks that `old` has and `new` lacks. `--hook` replaces the list, where people expect it to add.
+pub(super) fn dropped_hooks<'a>(old: &'a VersionShown, new: &Manifest) -> Vec<&'a String> {
+    let is_kept = |path: &String| new.http.as_ref().is_some_and(|http| http.hooks.contains(path));
+    old.http.iter().flat_map(|http| &http.hooks).filter(|path| !is_kept(path)).collect()
 }
 
 fn replace_if_given(list: &mut Vec<String>, given: &[String]) {

@@ -18,8 +18,8 @@ use crate::{
 use althing_extensions::{
     Extension, FOLDER, Manifest, Request,
     api::{
-        ActivateInput, EXTENSION_ACTIVATE, EXTENSION_DISCARD, EXTENSION_STAGE, NameInput,
-        Signature, StageInput,
+        ActivateInput, EXTENSION_ACTIVATE, EXTENSION_DISCARD, EXTENSION_LIST, EXTENSION_STAGE,
+        ListInput, NameInput, Signature, StageInput,
     },
 };
 use althing_ocr::{
@@ -168,10 +168,21 @@ pub(super) async fn bring(
     };
     let manifest = bare::complete(package, access, choices, installed.as_ref())?;
     if let Some(old) = installed.and_then(|installed| installed.active) {
-        let old = named(&old.version, &old.id);
-        remote.out.note(&format!("{name}: replacing {old}; its data and grants stay"));
+        let version = named(&old.version, &old.id);
+        remote.out.note(&format!("{name}: replacing {version}; its data and grants stay"));
+        for path in bare::dropped_hooks(&old, &manifest) {
+            remote.out.note(&format!(
+                "{name}: webhooks can no longer call {path}; to keep it, list it in --hook too"
+            ));
+        }
     }
     let staged = stage(remote, package, &manifest).await?;
+    if let Some(twin) = twin_of(remote, &staged).await {
+        remote.out.note(&format!(
+            "{name}: {twin} is the same program, and both can change the same paths; for separate data, build \
+             one with other paths"
+        ));
+    }
     let choices = if package.is_bare() { choices.for_bare(&staged) } else { choices.clone() };
     let decided = decide(remote, staged, &choices).await;
     // Discard a failed version so that it is not left pending, except after a conflict, when a different version may be
@@ -183,6 +194,20 @@ pub(super) async fn bring(
         remote.out.note(&format!("the version stays staged: {}", error.message));
     }
     decided
+}
+
+/// Names another extension that runs the staged component, and may write where this one asks to.
+async fn twin_of(remote: &Remote, extension: &Extension) -> Option<String> {
+    let staged = extension.staged.as_ref()?;
+    let asked = staged.requests.iter().flat_map(|request| &request.grants);
+    let writes = Vec::from_iter(asked.filter(|it| it.method.split('|').any(|it| it == "put")));
+    let is_twin = |other: &Extension| {
+        other.name != extension.name
+            && other.active.as_ref().is_some_and(|active| active.image == staged.image)
+            && other.grants.iter().any(|held| writes.contains(&&held.grant))
+    };
+    let all = remote.send(EXTENSION_LIST, &ListInput::default()).await.ok()?;
+    all.extensions.into_iter().find(is_twin).map(|twin| twin.name)
 }
 
 async fn stage(remote: &Remote, package: &Package, manifest: &Manifest) -> Result<Extension> {

@@ -24,6 +24,11 @@ fn three_commands_lead_from_an_axum_app_to_its_page() {
     assert!(address.starts_with("http://hello-world.localhost:"), "{address}");
     assert!(installed.contains(address), "{installed}");
     house.ends("app list", 0, address);
+    let missing = visitor.get("/nowhere").has_status(404);
+    assert_eq!(missing.header("content-type"), Some("text/plain; charset=utf-8"));
+
+    house.says("extension install hello_world.wasm --hook /ring");
+    house.ends("extension install hello_world.wasm --hook /knock", 0, "no longer call /ring");
 }
 
 /// Installs a bare component with the default limits, and checks the routes that all of them have.

@@ -119,3 +119,13 @@ fn a_visitor_role_without_members_is_reported() {
     house.ends("extension list shop", 0, "did you mean role:token-ann?");
     assert_eq!(house.json("extension list shop")["missing"].as_array().unwrap().len(), 2);
 }
+
+#[test]
+fn a_second_copy_of_an_app_is_told_that_it_shares_its_paths() {
+    let house = House::new();
+    let manifest = "[http]\n[[grants]]\noperations = ['action:kv.put.v1']\npath = '/board'\nreason = 'To pin.'";
+    Owner(&house.user).install_package("board", manifest);
+    let again = "extension install board --grant all --yes";
+    assert!(!house.run(again).err.contains("same program"));
+    house.ends(&format!("{again} --name second"), 0, "board is the same program");
+}

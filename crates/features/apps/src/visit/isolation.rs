@@ -3,7 +3,8 @@
 use super::cookies;
 use crate::relay::{contains, retain};
 use althing_protocol::{Error, Result};
-use axum::http::{HeaderMap, HeaderValue, Method, header};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::response::Response;
 
 /// Prefixes of response headers that open the app to other origins, outlast it, affect its siblings, report the
 /// addresses of sign-ins, or command a proxy.
@@ -76,6 +77,15 @@ pub(super) fn confine_response(headers: &mut HeaderMap) {
     headers.entry(header::REFERRER_POLICY).or_insert(HeaderValue::from_static("same-origin"));
     let caching = private_caching(headers);
     headers.insert(header::CACHE_CONTROL, caching);
+}
+
+/// A browser that may not guess a type starts a download, or calls the site broken. axum's own 404 has no type.
+pub(super) fn default_to_text(response: &mut Response) {
+    // The type of a 304 would replace the cached one.
+    if response.status() != StatusCode::NOT_MODIFIED {
+        let text = HeaderValue::from_static("text/plain; charset=utf-8");
+        response.headers_mut().entry(header::CONTENT_TYPE).or_insert(text);
+    }
 }
 
 /// A proxy's cache would hand a response to people who have not signed in.

@@ -92,6 +92,7 @@ impl Visit {
         let mut response =
             relay(&extensions, &app, sender, access, Request::from_parts(head, body)).await?;
         isolation::confine_response(response.headers_mut());
+        isolation::default_to_text(&mut response);
         Ok(response)
     }
 

@@ -5,6 +5,9 @@ const problem = document.querySelector("#problem");
 async function show(path, options) {
   try {
     const response = await fetch(path, options);
+    // The node answers these itself, with a whole page.
+    if ([401, 403].includes(response.status)) throw new Error("Reload the page to sign in.");
+    if (response.status === 503) throw new Error("The app is unavailable right now.");
     if (!response.ok) throw new Error(await response.text());
     const { text, by } = await response.json();
     // With `innerHTML`, one visitor could run scripts in the browser of another.

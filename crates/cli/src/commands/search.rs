@@ -7,7 +7,7 @@ use althing_media::Period;
 use althing_operations::text::shell_word;
 use althing_protocol::without_subject;
 use althing_vdfs::{
-    api::{VDFS_SEARCH_WORDS, WordMatches, WordsInput},
+    api::{SearchInput as NamesInput, VDFS_SEARCH, VDFS_SEARCH_WORDS, WordMatches, WordsInput},
     limits::SEARCH_TEXT_BYTES_MAX,
 };
 use serde::Serialize;
@@ -70,6 +70,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let has_papers = words.as_ref().is_some_and(|words| !words.entries.is_empty());
     if let Some(words) = words.as_ref().filter(|_| has_papers || period.is_none()) {
         show_words(context.out, &folder, words)?;
+        if let Some(text) = text.as_deref().filter(|_| !has_papers && !context.out.json()) {
+            show_names(&remote, &folder, text, limit).await?;
+        }
     }
     let path = folder.clone();
     let limit = Some(limit);
@@ -122,6 +125,19 @@ async fn find_words(
             return Ok(Some(all));
         }
     }
+}
+
+/// A number may be in a file's name instead, and the page would find it there.
+async fn show_names(remote: &Remote, folder: &str, text: &str, limit: usize) -> Outcome {
+    let input = NamesInput {
+        path: folder.into(),
+        text: text.into(),
+        limit: Some(limit),
+        ..NamesInput::default()
+    };
+    let page = remote.send(VDFS_SEARCH, &input).await?;
+    let rows = page.entries.iter().map(|entry| vec![entry.path.clone()]);
+    remote.out.say(table(&["FILES WITH THIS IN THEIR NAME OR METADATA"], rows, ""))
 }
 
 fn show_words(out: Output, folder: &str, words: &WordMatches) -> Outcome {

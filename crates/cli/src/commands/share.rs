@@ -105,7 +105,10 @@ async fn new(context: &Context, args: &New) -> Outcome {
             return Err(error.into());
         }
         output["file"] = path.display().to_string().into();
-        lines.push(format!("its token is in {}", path.display()));
+        lines.push(format!(
+            "its token is in {}, and works on a member's machine; for other computers, leave out --out",
+            path.display()
+        ));
     } else {
         let page = page::address(&Endpoint::new(&url, Token::new(link.token.as_str())))?;
         output["token"] = link.token.into();

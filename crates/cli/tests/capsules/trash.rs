@@ -169,6 +169,20 @@ fn a_destroyed_file_is_removed_from_snapshots_of_its_earlier_paths() {
 }
 
 #[test]
+fn a_put_says_how_to_get_back_what_it_replaces() {
+    let house = House::new();
+    let put = |content: &str| {
+        house.user.write("IMG_0001.JPG", content);
+        house.run("file put IMG_0001.JPG /photos/").err
+    };
+    assert!(!put("first").contains("replaces") && !put("first").contains("replaces"));
+    let said = put("other");
+    let (_, undo) = said.trim().rsplit_once("althing ").expect(&said);
+    house.says(undo);
+    assert_eq!(house.says("file get /photos/IMG_0001.JPG -"), "first");
+}
+
+#[test]
 fn destroying_a_renamed_file_names_the_versions_that_remain() {
     let house = House::new();
     house.put("/p/a", "first");

@@ -35,6 +35,7 @@ async fn a_read_number_is_found_after_a_restart_and_is_never_on_disk() {
     put(user, "/papers/0000124.pdf", &["Invoice", NUMBER]);
     let before = user.run(&["search", NUMBER]);
     assert!(before.out.is_empty() && before.err.contains("`althing ocr --index /`"), "{before:?}");
+    assert_eq!(found(user, &["0000124"]), "/papers/0000124.pdf");
     user.says(&["ocr", "--capsule", "/papers/0000124.pdf"]);
     assert_eq!(found(user, &[NUMBER]), "/papers/0000124.pdf");
     machine.terminate();

@@ -41,7 +41,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     };
     let mut notes = Vec::from_iter(slips::of_copy(&remote, &route.from, &route.to).await);
     notes.extend(exposure_note(&remote, &route).await);
-    notes.extend(replacement_notes(&remote, &route, &jobs).await.unwrap_or_default());
+    let replaced = replaced_paths(&remote, &route, &jobs).await.unwrap_or_default();
+    notes.extend(replacement_notes("the copy", &replaced));
     for note in notes {
         context.out.note(&note);
     }
@@ -65,7 +66,7 @@ async fn exposure_note(remote: &Remote, route: &Route) -> Option<String> {
 }
 
 /// Names the files that `jobs` replace, unless they are known to have the same content.
-async fn replacement_notes(
+async fn replaced_paths(
     remote: &Remote,
     route: &Route,
     jobs: &[(&Item, String)],
@@ -77,23 +78,27 @@ async fn replacement_notes(
     };
     let sources: HashMap<_, _> =
         jobs.iter().map(|(item, to)| (composed(to.trim_start_matches('/')), *item)).collect();
-    let mut replaced = present.iter().filter(|old| {
+    let replaced = present.iter().filter(|old| {
         let name = composed(old.path.trim_start_matches('/'));
         let source = sources.get(&*name);
         source.is_some_and(|new| new.hash.is_none() || new.hash != old.hash)
     });
-    let note = |old: &Item| {
+    Ok(replaced.map(|old| old.path.clone()).collect())
+}
+
+/// Tells the user which `paths` lose their file to `action`, and how to get it back.
+pub(super) fn replacement_notes(action: &str, paths: &[String]) -> Vec<String> {
+    let note = |path: &String| {
         format!(
-            "the copy replaces a file; unless the trash is off, undo that with: althing file undelete {} --replace",
-            shell_word(&old.path)
+            "{action} replaces a file; unless the trash is off, undo that with: althing file undelete {} --replace",
+            shell_word(path)
         )
     };
-    let mut notes: Vec<_> = replaced.by_ref().take(NAMED_MAX).map(note).collect();
-    let more = replaced.count();
-    if more > 0 {
-        notes.push(format!("it replaces {more} more in {}", route.to));
+    let mut notes: Vec<_> = paths.iter().take(NAMED_MAX).map(note).collect();
+    if paths.len() > NAMED_MAX {
+        notes.push(format!("it replaces {} more", paths.len() - NAMED_MAX));
     }
-    Ok(notes)
+    notes
 }
 
 /// Pairs each capsule in the folder `from` with its destination path in `to`.

@@ -2,7 +2,8 @@
 
 use super::{
     batch::{Batch, Done, Ended, Progress, naming},
-    select::{check_is_no_folder, folder, placed},
+    copy::replacement_notes,
+    select::{Item, check_is_no_folder, folder, placed, stat},
     source,
 };
 use crate::{
@@ -19,8 +20,10 @@ use althing_capsules::{
 use althing_client::{Bytes, Upload};
 use althing_ingest::camera_folders;
 use althing_media::MediaKind;
+use althing_protocol::Hash;
 use glob::{MatchOptions, Pattern};
 use std::{
+    cell::RefCell,
     collections::{BTreeMap, HashSet},
     fs,
     os::unix::fs::MetadataExt as _,
@@ -124,10 +127,15 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     }
     let cameras = camera_folders(&remote.client, context.globals.read).await?;
     let batch = Batch::new(context.out, jobs.iter().flatten().map(|job| job.bytes).sum());
+    let replaced = RefCell::default();
     let all = batch.run("put", jobs, async |job, progress| {
-        put(&remote, job?, args, &cameras, &attributes, progress).await
+        put(&remote, job?, args, &cameras, &attributes, progress, &replaced).await
     });
-    all.await
+    let outcome = all.await;
+    for note in replacement_notes("the upload", &replaced.take()) {
+        context.out.note(&note);
+    }
+    outcome
 }
 
 async fn put(
@@ -137,6 +145,7 @@ async fn put(
     cameras: &[CameraFolder],
     attributes: &Attributes,
     progress: &Progress,
+    replaced: &RefCell<Vec<String>>,
 ) -> Result<Ended> {
     let mut upload = Upload::new(&FilePath::parse(&job.path)?, args.raw);
     let said = [
@@ -164,9 +173,22 @@ async fn put(
         if args.again || cameras.iter().any(|camera| camera.contains(&job.path)) {
             return deliver(remote, CameraPutInput { again: args.again, ..input.into() }).await;
         }
-        Ok(Ended::Done(Done { bytes, index: remote.transact(CAPSULE_PUT, &input).await? }))
+        let old = content_at(remote, &job.path).await;
+        let index = remote.transact(CAPSULE_PUT, &input).await?;
+        if old.is_some() && old != content_at(remote, &job.path).await {
+            replaced.borrow_mut().push(job.path.clone());
+        }
+        Ok(Ended::Done(Done { bytes, index }))
     };
     put.await.map_err(|error| naming(&job.path, error))
+}
+
+/// The hash of the file at `path`, if the caller may know it. It serves only a note, which JSON output lacks.
+async fn content_at(remote: &Remote, path: &str) -> Option<Hash> {
+    if remote.out.json() {
+        return None;
+    }
+    Item::from(stat(remote, path).await.ok()?.capsule).hash
 }
 
 async fn deliver(remote: &Remote, input: CameraPutInput) -> Result<Ended> {

@@ -3565,7 +3565,10 @@ class PasswordCreateInput(TypedDict):
     device: str
     """1 to 64 of a-z 0-9 - _. A known device gets a new password."""
     folder: NotRequired[str | None]
-    """The camera folder. Default: `/camera/PERSON/DEVICE`, or `/photos/PERSON-DEVICE` if `shared`."""
+    """
+    The camera folder. Default: that of the caller's earlier phone, or else `/camera/PERSON/DEVICE`, or
+    `/photos/PERSON-DEVICE` if `shared`.
+    """
     same_phone: NotRequired[bool]
     """Confirms that this is the phone that had the name before. It keeps its camera folder and its listing."""
     shared: NotRequired[bool]
@@ -7949,6 +7952,8 @@ class TrashStep(TypedDict):
     """Total size of the restored or deleted files."""
     capsules: int
     """Files that were restored or permanently deleted."""
+    earlier_paths: NotRequired[list[str]]
+    """The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`."""
     index: NotRequired[int | None]
     """Index of the entry that made the change."""
     next: NotRequired[str | None]

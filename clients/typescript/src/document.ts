@@ -6854,7 +6854,10 @@ export interface components {
             camera?: boolean;
             /** @description 1 to 64 of a-z 0-9 - _. A known device gets a new password. */
             device: string;
-            /** @description The camera folder. Default: `/camera/PERSON/DEVICE`, or `/photos/PERSON-DEVICE` if `shared`. */
+            /**
+             * @description The camera folder. Default: that of the caller's earlier phone, or else `/camera/PERSON/DEVICE`, or
+             *     `/photos/PERSON-DEVICE` if `shared`.
+             */
             folder?: string | null;
             /** @description Confirms that this is the phone that had the name before. It keeps its camera folder and its listing. */
             same_phone?: boolean;
@@ -9784,6 +9787,8 @@ export interface components {
             bytes: number;
             /** @description Files that were restored or permanently deleted. */
             capsules: number;
+            /** @description The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`. */
+            earlier_paths?: string[];
             /** @description Index of the entry that made the change. */
             index?: number | null;
             /** @description Set if more work may remain. Pass it as `after` in the next call. */

@@ -151,12 +151,16 @@ async fn incomplete_first_request_times_out() {
 }
 
 #[tokio::test]
-async fn oversized_or_stalled_body_is_rejected() {
-    let test = TestNode::start_with(&[("http.body_timeout_ms", "100")]).await;
+async fn oversized_body_is_rejected() {
+    let test = TestNode::start().await;
     let large = "x".repeat(althing_rpc::REQUEST_BYTES_MAX + 1);
     let reply = test.request("POST", "/v1/call").body(large).send().await;
     assert_eq!((reply.status, reply.kind().as_str()), (413, "invalid"));
+}
 
+#[tokio::test]
+async fn stalled_body_is_rejected() {
+    let test = TestNode::start_with(&[("http.body_timeout_ms", "100")]).await;
     let mut stream = TcpStream::connect(test.node.address()).await.unwrap();
     let head = format!(
         "POST /v1/call HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {}\r\ncontent-length: 9\r\n\r\n{{",

@@ -26,13 +26,30 @@ impl Capsules {
         to: &str,
         attributes: Option<Attributes>,
     ) -> Result<Change> {
+        self.copy_of(context, self.open_source(context, from).await?, to, attributes).await
+    }
+
+    async fn open_source(self: &Arc<Self>, context: &Context, path: &str) -> Result<Found> {
         // A stale read could see a more permissive policy for the source.
         let fresh = Context { read: Freshness::Linearizable, ..context.clone() };
-        self.copy_of(context, self.open(&fresh, from, true).await?, to, attributes).await
+        self.open(&fresh, path, true).await
     }
 
     /// Like [`copy`](Self::copy), but takes a freshly opened `source`, which may be an old version.
     pub async fn copy_of(
+        self: &Arc<Self>,
+        context: &Context,
+        source: Found,
+        to: &str,
+        attributes: Option<Attributes>,
+    ) -> Result<Change> {
+        let copy = self.duplicate(context, source.clone(), to, attributes).await?;
+        self.note_earlier_name(context, &source, &copy).boxed().await?;
+        Ok(copy)
+    }
+
+    /// The part that a copy and a move have in common.
+    async fn duplicate(
         self: &Arc<Self>,
         context: &Context,
         source: Found,
@@ -115,8 +132,9 @@ impl Capsules {
                 "file {from}: is already at this path; choose another path"
             )));
         }
-        let moved =
-            self.copy(context, &from, &to, None).await?.delete(&from).moving_file(&from, &to);
+        let source = self.open_source(context, &from).await?;
+        let moved = self.duplicate(context, source, &to, None).await?;
+        let moved = moved.delete(&from).moving_file(&from, &to);
         let attached = self.inspect(Freshness::Local, move |this, view| {
             mount::check_is_writable(view, &from)?;
             this.reattach(view, &from, &to)

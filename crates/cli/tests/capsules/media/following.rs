@@ -38,6 +38,7 @@ fn photo_renamed_by_a_copy_and_a_delete_is_hidden_with_its_old_previews() {
     put_all(&house, "/nas", &["a.jpg", "@eaDir/a.jpg/XL.jpg", "a.jpg.xmp"]);
     house.says("file cp /nas/a.jpg /nas/b.jpg");
     house.says("file rm /nas/a.jpg");
+    house.says("file empty-trash /nas --yes");
     house.says(&format!("{ANN} file mv /nas/b.jpg /home/ann/"));
     assert_eq!(house.paths("/"), [""; 0]);
     assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/b.jpg.xmp")), b"a.jpg.xmp");

@@ -1,18 +1,12 @@
 //! The search for a photo's companions. It ignores the caller's rights: a preview gives a photo away, whoever hid it.
 
 use super::Route;
-use crate::{
-    Capsules, Change, Selection, attached, limits::PAGE_ITEMS_MAX, maintenance::Place, mount,
-};
-use althing_media_kinds::MediaKind;
+use crate::{Capsules, Change, Selection, attached, limits::PAGE_ITEMS_MAX, mount};
 use althing_operations::Context;
 use althing_protocol::{Kind, Result};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
-use std::{collections::BTreeSet, sync::Arc};
-
-/// How many names of a photo's copies and versions are searched for its earlier ones.
-const NAMES_MAX: usize = 64;
+use std::sync::Arc;
 
 /// Knows which files would give a hidden photo away.
 pub trait CompanionFinder: Send + Sync {
@@ -42,29 +36,6 @@ pub trait CompanionFinder: Send + Sync {
 }
 
 impl Capsules {
-    /// Returns the vacant paths from which the photo at `path` came by a copy and a delete, as far as the trash knows.
-    /// S3 clients rename that way, and leave its previews behind.
-    pub(super) async fn earlier_names(self: &Arc<Self>, path: &str) -> Result<BTreeSet<String>> {
-        let Some(photo) = self.records.fetch(Freshness::Local, path).await? else {
-            return Ok(BTreeSet::new());
-        };
-        self.trash.catch_up(Freshness::Local).await?;
-        let vacant = self.inspect(Freshness::Local, move |this, view| {
-            let id = photo.record.details.id;
-            let names = Vec::from_iter(this.records.index().census.names(id).take(NAMES_MAX));
-            let mut vacant = BTreeSet::new();
-            for name in names.iter().filter(|it| matches!(it.place, Place::Trash(_))) {
-                if MediaKind::of_name(&name.path).is_some()
-                    && this.find(view, &name.path)?.is_none()
-                {
-                    vacant.insert(name.path.to_string());
-                }
-            }
-            Ok(vacant)
-        });
-        vacant.await
-    }
-
     /// Returns the first 1,000 file paths that start with `prefix`. The caller may not be allowed to see them.
     pub async fn paths_starting_with(
         self: &Arc<Self>,

@@ -1,15 +1,16 @@
 //! Moves a file or a whole folder, without replacing or exposing anything by accident.
 //!
 //! ```text
-//!   route      maps old paths to new ones
-//!   audience   compares the readers of two paths
-//!   check      predicts what a move would replace and expose
-//!   step       moves the files that fit into one transaction
-//!   hiding     takes a photo's companions along into a private folder, or refuses to hide it
-//!   following  takes its own previews and sidecars along in any other move
-//!   finder     asks the media feature for those companions
-//!   copies     recognises a move by copy and delete
-//!   late       refuses companions that arrive after their photo was hidden
+//!   route          maps old paths to new ones
+//!   audience       compares the readers of two paths
+//!   check          predicts what a move would replace and expose
+//!   step           moves the files that fit into one transaction
+//!   hiding         takes a photo's companions along into a private folder, or refuses to hide it
+//!   following      takes its own previews and sidecars along in any other move
+//!   finder         asks the media feature for those companions
+//!   copies         recognises a move by copy and delete
+//!   earlier_names  remembers where such a move has left companions
+//!   late           refuses companions that arrive after their photo was hidden
 //! ```
 //!
 //! A move stores no progress and changes no stored grant. Each file is at either its old or its new path, and each step
@@ -18,6 +19,7 @@
 mod audience;
 mod check;
 pub(crate) mod copies;
+mod earlier_names;
 mod finder;
 mod following;
 mod hiding;

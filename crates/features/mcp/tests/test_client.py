@@ -121,7 +121,14 @@ class Assistant(unittest.IsolatedAsyncioTestCase):
         operations = [one["name"] for one in althing("ops", "list")["operations"]]
         async with over_http(DATA / "callers/local.token") as client:
             offered = await tools(client)
-            parts = (":mcp.", ":download.", ":app.open.", ":app.sign_out.", ":hook.create.", ":password.")
+            parts = (
+                ":mcp.",
+                ":download.",
+                ":app.open.",
+                ":app.sign_out.",
+                ":hook.create.",
+                ":password.",
+            )
             withheld = [one for one in operations if any(part in one for part in parts)]
             self.assertEqual(len(offered), len(operations) - len(withheld))
             for name, tool in offered.items():

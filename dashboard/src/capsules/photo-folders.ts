@@ -17,8 +17,9 @@ export function inboxOf(timeline: string): string {
   return timeline === "/" ? PHOTOS : timeline;
 }
 
+/** Deeper folders of that name do not count, because links show them. */
 export function isHidden(access: Access, path: string): boolean {
-  return access.isPrivate(path) && path.includes(`/${HIDDEN}`);
+  return access.privateFolders.some((folder) => path.startsWith(folder + HIDDEN));
 }
 
 /** The private folders in which `path` can be hidden. A private photo stays in its own, and so gains no reader. */

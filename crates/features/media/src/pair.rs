@@ -59,12 +59,21 @@ pub(crate) fn may_follow(photo: &str, namesake: &str) -> bool {
 
 /// Whether two files of the same name are the raw file and the picture of one shot.
 pub(crate) fn are_raw_twins(one: &MediaFile, other: &MediaFile) -> bool {
-    let kinds = [one.kind, other.kind];
-    let times = one.evidence.taken.zip(other.evidence.taken);
-    kinds.contains(&MediaKind::Raw)
-        && kinds.contains(&MediaKind::Picture)
+    [one.kind, other.kind].contains(&MediaKind::Raw)
         && stem(&one.path) == stem(&other.path)
-        && times.is_some_and(|(one, other)| coincide(one, other))
+        && belongs_to_shot(one, other)
+}
+
+/// Whether `other` is the raw twin or the Live Photo video of `photo`, if they ever had the same name.
+pub(crate) fn belongs_to_shot(photo: &MediaFile, other: &MediaFile) -> bool {
+    match (photo.kind, other.kind) {
+        (MediaKind::Picture, MediaKind::Video) => is_pair(&photo.evidence, &other.evidence),
+        (MediaKind::Picture, MediaKind::Raw) | (MediaKind::Raw, MediaKind::Picture) => {
+            let times = photo.evidence.taken.zip(other.evidence.taken);
+            times.is_some_and(|(one, other)| coincide(one, other))
+        }
+        _ => false,
+    }
 }
 
 fn is_pair(picture: &Evidence, video: &Evidence) -> bool {

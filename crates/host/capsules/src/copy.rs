@@ -2,7 +2,8 @@
 
 use crate::{
     Attributes, Capsules, Change, FilePath, Found, Rule, WHOLE, access, attached, mount,
-    moves::CopiedFile, path,
+    moves::{CopiedFile, TieNotes},
+    path,
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
@@ -43,8 +44,8 @@ impl Capsules {
         to: &str,
         attributes: Option<Attributes>,
     ) -> Result<Change> {
-        let copy = self.duplicate(context, source.clone(), to, attributes).await?;
-        self.note_earlier_name(context, &source, &copy).boxed().await?;
+        let (copy, notes) = self.duplicate(context, source, to, attributes).await?;
+        notes.store(self).await?;
         Ok(copy)
     }
 
@@ -55,7 +56,7 @@ impl Capsules {
         source: Found,
         to: &str,
         attributes: Option<Attributes>,
-    ) -> Result<Change> {
+    ) -> Result<(Change, TieNotes)> {
         attributes.iter().try_for_each(Attributes::check)?;
         let source = source.raw(context).await?;
         self.allow_copying(context, &source).await?;
@@ -94,13 +95,15 @@ impl Capsules {
             change =
                 self.note_private_copy(context, &CopiedFile::from(&source), change).boxed().await?;
         }
+        let notes = self.note_ties(context, &source, id).boxed().await?;
         // Require the source to still exist at commit, which guarantees that its chunks do too.
         if !source.is_old() {
-            return Ok(change.expect(&source.path, Some(source.revision)));
+            return Ok((change.expect(&source.path, Some(source.revision)), notes));
         }
         let path = &source.path;
         let id = source.version_id();
-        self.open_version(context, path, Some(id), false).await?.map(|_| change).ok_or_else(|| {
+        let version = self.open_version(context, path, Some(id), false).await?;
+        version.map(|_| (change, notes)).ok_or_else(|| {
             Error::conflict(format!(
                 "file {path}: version {id} was just removed; copy another version"
             ))
@@ -124,6 +127,18 @@ impl Capsules {
         from: &str,
         to: &str,
     ) -> Result<Change> {
+        let (change, notes) = self.plan_rename(context, from, to).await?;
+        notes.store(self).await?;
+        Ok(change)
+    }
+
+    /// Like [`Self::rename`], but the caller stores the notes, so that those of many files take one commit.
+    pub(crate) async fn plan_rename(
+        self: &Arc<Self>,
+        context: &Context,
+        from: &str,
+        to: &str,
+    ) -> Result<(Change, TieNotes)> {
         let from = FilePath::parse(from)?;
         let to = path::rooted(to);
         path::check_is_free(&from)?;
@@ -133,13 +148,13 @@ impl Capsules {
             )));
         }
         let source = self.open_source(context, &from).await?;
-        let moved = self.duplicate(context, source, &to, None).await?;
+        let (moved, notes) = self.duplicate(context, source, &to, None).await?;
         let moved = moved.delete(&from).moving_file(&from, &to);
         let attached = self.inspect(Freshness::Local, move |this, view| {
             mount::check_is_writable(view, &from)?;
             this.reattach(view, &from, &to)
         });
-        Ok(moved.and(attached.await?))
+        Ok((moved.and(attached.await?), notes))
     }
 
     /// Builds a change that moves the capsule at `path` and its attached keys to the trash. Its other paths are

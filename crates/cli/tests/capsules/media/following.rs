@@ -1,9 +1,11 @@
 //! Tests that previews and sidecars do not give a photo away from its old name.
 
 use super::{
+    HEIC, PHOTO,
     hiding::{household, put_all},
-    timeline::ANN,
+    timeline::{ANN, HEIC_TAKEN, clip},
 };
+use althing_harness::House;
 use serde_json::json;
 
 #[test]
@@ -42,6 +44,107 @@ fn photo_renamed_by_a_copy_and_a_delete_is_hidden_with_its_old_previews() {
     house.says(&format!("{ANN} file mv /nas/b.jpg /home/ann/"));
     assert_eq!(house.paths("/"), [""; 0]);
     assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/b.jpg.xmp")), b"a.jpg.xmp");
+}
+
+#[test]
+fn old_previews_are_hidden_even_if_another_photo_has_taken_the_name() {
+    let house = household();
+    put_all(&house, "/nas", &["a.jpg", "@eaDir/a.jpg/XL.jpg", "a.jpg.xmp"]);
+    house.says("file cp /nas/a.jpg /nas/b.jpg");
+    house.says("file rm /nas/a.jpg");
+    house.put("/nas/a.jpg", "another photo");
+    house.put("/nas/a.jpg.xmp", "its position");
+    house.says(&format!("{ANN} file mv /nas/b.jpg /home/ann/"));
+    assert_eq!(house.paths("/"), ["/nas/a.jpg", "/nas/a.jpg.xmp"]);
+    let preview = house.bytes(&format!("{ANN} file get /home/ann/@eaDir/b.jpg/XL.jpg"));
+    assert_eq!(preview, b"@eaDir/a.jpg/XL.jpg");
+}
+
+/// Stores a Live Photo with all that an ordinary move leaves behind, and `a.nef`, which is of another shot.
+fn put_shot(house: &House) {
+    house.put("/photos/roll/a.heic", HEIC);
+    house.put("/photos/roll/a.dng", HEIC);
+    house.put("/photos/roll/a.nef", PHOTO);
+    house.put("/photos/roll/a.mov", clip(HEIC_TAKEN));
+    put_all(house, "/photos/roll", &["._a.heic", "@eaDir/a.mov/XL.jpg", "a.xmp"]);
+    house.put("/processed_photos/roll/a.heic.jpg", "small");
+}
+
+#[test]
+fn what_an_ordinary_move_left_is_hidden_later_by_every_route() {
+    for hide in [
+        &["file mv /trip/b.heic /home/ann/trip/"][..],
+        &["file mv /trip /home/ann/"],
+        &["file cp /trip/b.heic /home/ann/trip/", "file rm /trip/b.heic"],
+    ] {
+        let house = household();
+        put_shot(&house);
+        house.says("file mv /photos/roll/a.heic /trip/b.heic");
+        house.says("file mv /photos/roll /archive");
+        for command in hide {
+            house.says(&format!("{ANN} {command}"));
+        }
+        assert_eq!(house.paths("/"), ["/archive/a.nef"], "{hide:?}");
+        assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/trip/b.dng")), HEIC);
+    }
+}
+
+#[test]
+fn raw_file_and_video_that_moved_away_are_hidden_with_their_photo() {
+    let house = household();
+    put_shot(&house);
+    for extension in ["dng", "nef", "mov"] {
+        house.says(&format!("file mv /photos/roll/a.{extension} /sorted/c.{extension}"));
+    }
+    house.says(&format!("{ANN} file mv /photos/roll/a.heic /home/ann/"));
+    assert_eq!(house.paths("/"), ["/sorted/c.nef"]);
+}
+
+#[test]
+fn result_of_a_task_is_hidden_after_its_folder_was_renamed() {
+    let house = household();
+    house.put("/photos/roll/a.jpg", "photo");
+    house.put("/processed_photos/roll/a.jpg.jpg", "small");
+    house.says("file mv /photos/roll /photos/trip");
+    house.says(&format!("{ANN} file mv /photos/trip /home/ann/"));
+    assert_eq!(house.paths("/"), [""; 0]);
+}
+
+#[test]
+fn former_companion_makes_room_for_a_file_of_the_hidden_folder() {
+    let house = household();
+    put_all(&house, "/nas", &["a.jpg", "a.png", "a.xmp"]);
+    house.says("file mv /nas/a.jpg /trip/");
+    house.put("/trip/a.xmp", "newer");
+    house.ends(&format!("{ANN} file mv /trip /home/ann/"), 0, "3 files");
+    assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/trip/a.xmp")), b"newer");
+    assert_eq!(house.bytes(&format!("{ANN} file get '/home/ann/trip/a (2).xmp'")), b"a.xmp");
+}
+
+#[test]
+fn hiding_a_copy_leaves_the_original_its_companions() {
+    let house = household();
+    put_shot(&house);
+    let before = house.paths("/");
+    house.says("file cp /photos/roll/a.heic /album/");
+    house.says("file cp /photos/roll /second");
+    for copy in ["/album/a.heic", "/second"] {
+        house.says(&format!("{ANN} file mv {copy} /home/ann/"));
+    }
+    assert_eq!(house.paths("/"), before);
+}
+
+#[test]
+fn photo_that_a_policy_rewrote_still_knows_its_companions() {
+    let house = household();
+    house.user.write("plain.yaml", "encryption: none");
+    house.says("policy set /plain plain.yaml");
+    put_all(&house, "/plain", &["a.jpg", "._a.jpg"]);
+    house.says("file mv /plain/a.jpg /plain/b.jpg");
+    house.says("file mv /plain/b.jpg /trip/");
+    house.says("file gc");
+    house.says(&format!("{ANN} file mv /trip/b.jpg /home/ann/"));
+    assert_eq!(house.paths("/"), [""; 0]);
 }
 
 #[test]

@@ -160,6 +160,9 @@ fn without_a_decoder_namesakes_are_neither_paired_nor_left_behind() {
         house.ends(&format!("{ANN} file mv /roll/{photo} /home/ann/"), 5, "the same shot");
     }
     house.says(&format!("{ANN} file mv /roll/c.jpg /home/ann/"));
+    house.says("file mv /roll/b.jpg /trip/");
+    house.ends(&format!("{ANN} file mv /trip/b.jpg /home/ann/"), 5, "/roll/b.mov once had");
+    house.says("file mv /trip/b.jpg /roll/");
     house.ends(&format!("{ANN} file mv /roll /home/ann/"), 0, "4 files");
 }
 

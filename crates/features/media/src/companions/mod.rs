@@ -1,6 +1,7 @@
 //! The files that a camera, a NAS, an export or an editor puts next to a photo. They show it, or reveal its name, time
 //! and often its position, so they must be hidden along with it.
 
+mod former;
 mod names;
 
 pub use names::CompanionNames;
@@ -10,7 +11,7 @@ use crate::{Media, MediaKind, dates, media_file::MediaFile, pair};
 use althing_capsules::{
     Change, FilePath,
     limits::PAGE_ITEMS_MAX,
-    moves::{CompanionFinder, Route},
+    moves::{CompanionFinder, Route, Tie},
     need,
 };
 use althing_operations::Context;
@@ -20,13 +21,10 @@ use althing_realm::{
     access::{ReadCheck, Visible},
 };
 use futures::{FutureExt, future::BoxFuture};
-use names::{beside, describing_paths, processed_path, system_paths};
+use names::{describing_paths, destination};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 /// The pictures and videos to find companion files for.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -78,12 +76,29 @@ impl CompanionFinder for Media {
         routes(self, context, photo).boxed()
     }
 
+    fn routes_outside<'a>(
+        &'a self,
+        context: &'a Context,
+        photo: &'a Route,
+        folder: &'a str,
+    ) -> BoxFuture<'a, Result<Vec<Route>>> {
+        routes_outside(self, context, photo, folder).boxed()
+    }
+
     fn own_routes<'a>(
         &'a self,
         context: &'a Context,
         photo: &'a Route,
     ) -> BoxFuture<'a, Result<Vec<Route>>> {
         own_routes(self, context, photo).boxed()
+    }
+
+    fn ties<'a>(&'a self, context: &'a Context, path: &'a str) -> BoxFuture<'a, Result<Vec<Tie>>> {
+        ties(self, context, path).boxed()
+    }
+
+    fn is_named_after(&self, photo: &str, path: &str) -> bool {
+        CompanionNames::of(photo).is_some_and(|names| names.contains(path))
     }
 
     fn preview_caches(&self, path: &str) -> Vec<String> {
@@ -102,61 +117,97 @@ impl CompanionFinder for Media {
 async fn routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<Route>> {
     let paths = namesakes(media, context, &photo.from).await?;
     read_evidence(media, context, &photo.from, &paths).await?;
-    let mut parts = vec![photo.clone()];
+    let mut separated = media.capsules.former_companions(context, photo).await?;
+    separated.retain(|file| !paths.contains(&file.path));
+    let mut parts = Vec::new();
     for from in other_parts(&photo.from, &describe(media, context, paths).await?) {
-        parts.push(Route { to: beside(photo, &from), from });
+        parts.push(Route { to: destination(photo, &from), from });
     }
-    let mut destinations = BTreeMap::new();
-    for part in parts {
-        destinations.extend(named_after(media, context, &part).await?);
-        if let Some(path) = processed_path(&part.from) {
-            // Among the previews, it stays out of the timeline.
-            destinations.insert(path, format!("{}processed.jpg", preview_folder(&part.to)));
+    parts.extend(former::parts(media, context, photo, separated).await?);
+    routes_of_shot(media, context, photo, parts).await
+}
+
+async fn routes_outside(
+    media: &Media,
+    context: &Context,
+    photo: &Route,
+    folder: &str,
+) -> Result<Vec<Route>> {
+    let mut separated = media.capsules.former_companions(context, photo).await?;
+    separated.retain(|file| !file.path.starts_with(folder));
+    if separated.is_empty() {
+        return Ok(Vec::new());
+    }
+    let parts = former::parts(media, context, photo, separated).await?;
+    let mut routes = routes_of_shot(media, context, photo, parts).await?;
+    routes.retain(|route| !route.from.starts_with(folder));
+    Ok(routes)
+}
+
+/// Returns the moves of the other `parts` of a shot, and of the previews and sidecars of all its files.
+async fn routes_of_shot(
+    media: &Media,
+    context: &Context,
+    photo: &Route,
+    parts: Vec<Route>,
+) -> Result<Vec<Route>> {
+    let mut routes = parts.clone();
+    // Those with the present name come first, so that a former one gets the number if both want the same path.
+    let mut former_routes = Vec::new();
+    for part in [photo].into_iter().chain(&parts) {
+        for from in named_after(media, context, &part.from).await? {
+            routes.push(Route { to: destination(part, &from), from });
         }
-        destinations.insert(part.from, part.to);
+        let separated = media.capsules.former_companions(context, part).await?;
+        let sidecars = separated.into_iter().filter(|file| !former::is_namesake(file));
+        former_routes.extend(sidecars.map(|file| former::route(part, file)));
     }
-    destinations.remove(&photo.from);
-    existing(media, destinations).await
+    routes.extend(former_routes);
+    let mut seen = BTreeSet::from([photo.from.clone()]);
+    routes.retain(|route| seen.insert(route.from.clone()));
+    Ok(routes)
 }
 
 async fn own_routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<Route>> {
     let has_namesake =
         namesakes(media, context, &photo.from).await?.iter().any(|it| *it != photo.from);
-    let mut destinations = named_after(media, context, photo).await?;
+    let mut paths = named_after(media, context, &photo.from).await?;
     // Finder moves this one itself, and fails if it is gone.
-    destinations.remove(&names::attribute_file(&photo.from));
-    destinations.retain(|path, _| {
+    paths.remove(&names::attribute_file(&photo.from));
+    paths.retain(|path| {
         names::photo_of(path)
             .is_some_and(|it| it == photo.from || (it.ends_with('.') && !has_namesake))
     });
-    existing(media, destinations).await
+    Ok(paths.into_iter().map(|from| Route { to: destination(photo, &from), from }).collect())
 }
 
-/// Maps the paths that the previews and sidecars of a file may have to their new paths.
-async fn named_after(
-    media: &Media,
-    context: &Context,
-    file: &Route,
-) -> Result<BTreeMap<String, String>> {
-    let mut destinations = names::describing_routes(file);
-    destinations.extend(system_paths(&file.from).into_iter().zip(system_paths(&file.to)));
-    let previews = preview_folder(&file.from);
-    for path in media.capsules.paths_starting_with(context, &previews).await? {
-        let to = path.replacen(&previews, &preview_folder(&file.to), 1);
-        destinations.insert(path, to);
+async fn ties(media: &Media, context: &Context, path: &str) -> Result<Vec<Tie>> {
+    let mut ties = Vec::new();
+    let mut companions = Vec::from_iter(named_after(media, context, path).await?);
+    for namesake in namesakes(media, context, path).await? {
+        if pair::may_follow(path, &namesake) {
+            companions.push(namesake.clone());
+        }
+        if pair::may_follow(&namesake, path) {
+            ties.push(Tie { photo: namesake, companions: vec![path.to_owned()] });
+        }
     }
-    Ok(destinations)
+    ties.push(Tie { photo: path.to_owned(), companions });
+    Ok(ties)
 }
 
-async fn existing(media: &Media, destinations: BTreeMap<String, String>) -> Result<Vec<Route>> {
+/// Returns the paths of the existing previews and sidecars that are named after `file`.
+async fn named_after(media: &Media, context: &Context, file: &str) -> Result<BTreeSet<String>> {
+    let previews = media.capsules.paths_starting_with(context, &preview_folder(file)).await?;
+    let candidates = names::fixed_paths(file);
     let present = media.capsules.inspect(Freshness::Local, move |capsules, view| {
-        let mut routes = Vec::new();
-        for (from, to) in destinations {
-            if capsules.find(view, &from)?.is_some() {
-                routes.push(Route { from, to });
+        let mut paths = BTreeSet::new();
+        for path in candidates.into_iter().chain(previews) {
+            if capsules.find(view, &path)?.is_some() {
+                paths.insert(path);
             }
         }
-        Ok(routes)
+        Ok(paths)
     });
     present.await
 }

@@ -3,7 +3,6 @@
 use crate::{MediaKind, XMP_SUFFIXES, dates::xmp_paths, pair, takeout};
 use althing_capsules::moves::Route;
 use althing_media_kinds::is_clutter;
-use std::collections::BTreeMap;
 
 /// What QNAP's previews and macOS's attribute files have before the photo's name.
 const NAME_PREFIXES: [&str; 7] = [
@@ -29,9 +28,7 @@ impl<'a> CompanionNames<'a> {
     /// Returns `None` unless `photo` is named like a photo or video.
     pub fn of(photo: &'a str) -> Option<Self> {
         let stem = pair::stem(photo)?;
-        let mut files = [system_paths(photo), describing_paths(photo)].concat();
-        files.extend(processed_path(photo));
-        Some(Self { photo, stem, files })
+        Some(Self { photo, stem, files: fixed_paths(photo) })
     }
 
     /// Returns the prefixes to list in order to find them all.
@@ -56,8 +53,37 @@ pub(super) fn attribute_file(file: &str) -> String {
     format!("{folder}/._{name}")
 }
 
+/// Returns the paths of those companions of `file` that need no listing.
+pub(super) fn fixed_paths(file: &str) -> Vec<String> {
+    let mut paths = [system_paths(file), describing_paths(file)].concat();
+    paths.extend(processed_path(file));
+    paths
+}
+
+/// Returns the new path for the companion at `path` of a moving `file`.
+pub(super) fn destination(file: &Route, path: &str) -> String {
+    if let Some(rest) = path.strip_prefix(&preview_folder(&file.from)) {
+        return format!("{}{rest}", preview_folder(&file.to));
+    }
+    if processed_path(&file.from).is_some_and(|it| it == path) {
+        // Among the previews, it stays out of the timeline.
+        return format!("{}processed.jpg", preview_folder(&file.to));
+    }
+    let mut system = system_paths(&file.from).into_iter().zip(system_paths(&file.to));
+    if let Some((_, to)) = system.find(|(from, _)| from == path) {
+        return to;
+    }
+    let to = beside(file, path);
+    if !takeout::json_paths(&file.from).iter().any(|it| it == path) {
+        return to;
+    }
+    // Takeout shortens and numbers its names, so the same ending may not fit the photo's new name.
+    let known = takeout::json_paths(&file.to);
+    known.first().filter(|_| !known.contains(&to)).cloned().unwrap_or(to)
+}
+
 /// Returns the new path for a file in the photo's folder. If it is named after the photo, it is renamed with it.
-pub(super) fn beside(photo: &Route, path: &str) -> String {
+fn beside(photo: &Route, path: &str) -> String {
     if let Some(rest) = path.strip_prefix(&photo.from) {
         return format!("{}{rest}", photo.to);
     }
@@ -74,7 +100,7 @@ fn split_name(path: &str) -> (&str, &str) {
 }
 
 /// Returns the paths at which a NAS or a Mac may keep something for `file`, in a fixed order.
-pub(super) fn system_paths(file: &str) -> Vec<String> {
+fn system_paths(file: &str) -> Vec<String> {
     let (folder, name) = split_name(file);
     let mut paths = Vec::from(NAME_PREFIXES.map(|prefix| format!("{folder}/{prefix}{name}")));
     paths.extend(SYNOLOGY_SUFFIXES.map(|suffix| format!("{folder}/@eaDir/{name}{suffix}")));
@@ -86,20 +112,6 @@ pub(super) fn describing_paths(file: &str) -> Vec<String> {
     [xmp_paths(file), takeout::json_paths(file)].concat()
 }
 
-/// Maps each of the [`describing_paths`] of a moving file to one at its destination.
-pub(super) fn describing_routes(file: &Route) -> BTreeMap<String, String> {
-    let mut routes = BTreeMap::new();
-    routes.extend(xmp_paths(&file.from).into_iter().map(|it| (it.clone(), beside(file, &it))));
-    let known = takeout::json_paths(&file.to);
-    for path in takeout::json_paths(&file.from) {
-        // Takeout shortens and numbers its names, so the same ending may not fit the photo's new name.
-        let to = beside(file, &path);
-        let usual = known.first().filter(|_| !known.contains(&to));
-        routes.insert(path, usual.cloned().unwrap_or(to));
-    }
-    routes
-}
-
 /// Returns the folder in which a Synology NAS keeps the previews of `file`.
 pub(crate) fn preview_folder(file: &str) -> String {
     let (folder, name) = split_name(file);
@@ -107,7 +119,7 @@ pub(crate) fn preview_folder(file: &str) -> String {
 }
 
 /// Returns where the task `photo-thumbnails` usually puts its results for the photo or folder at `path`.
-pub(super) fn processed_path(path: &str) -> Option<String> {
+fn processed_path(path: &str) -> Option<String> {
     let extension = if path.ends_with('/') { "" } else { ".jpg" };
     Some(format!("/processed_photos/{}{extension}", path.strip_prefix("/photos/")?))
 }

@@ -1,6 +1,6 @@
 //! The search for a photo's companions. It ignores the caller's rights: a preview gives a photo away, whoever hid it.
 
-use super::Route;
+use super::{Route, Tie};
 use crate::{Capsules, Change, Selection, attached, limits::PAGE_ITEMS_MAX, mount};
 use althing_operations::Context;
 use althing_protocol::{Kind, Result};
@@ -17,12 +17,26 @@ pub trait CompanionFinder: Send + Sync {
         photo: &'a Route,
     ) -> BoxFuture<'a, Result<Vec<Route>>>;
 
+    /// Like [`Self::routes`], but only for those that earlier moves have left outside `folder`, which moves as a whole.
+    fn routes_outside<'a>(
+        &'a self,
+        context: &'a Context,
+        photo: &'a Route,
+        folder: &'a str,
+    ) -> BoxFuture<'a, Result<Vec<Route>>>;
+
     /// Like [`Self::routes`], but only for the previews and sidecars that belong to no other file. Reads no content.
     fn own_routes<'a>(
         &'a self,
         context: &'a Context,
         photo: &'a Route,
     ) -> BoxFuture<'a, Result<Vec<Route>>>;
+
+    /// Returns the ties that a new name for the photo at `path` would cut. Reads no content.
+    fn ties<'a>(&'a self, context: &'a Context, path: &'a str) -> BoxFuture<'a, Result<Vec<Tie>>>;
+
+    /// Whether `path` is named like a companion of `photo`.
+    fn is_named_after(&self, photo: &str, path: &str) -> bool;
 
     /// Returns the folders that may have previews of the photo or folder at `path`, which cannot follow it.
     fn preview_caches(&self, path: &str) -> Vec<String>;

@@ -1,5 +1,5 @@
-//! In an ordinary move, a photo takes along the files that are its alone. At the old name, nothing would connect them
-//! to the photo when it is hidden later. One that cannot follow stays, and does not stop the move.
+//! In an ordinary move, a photo takes along the files that are its alone, since other programs look for them by its
+//! name. One that cannot follow stays, and does not stop the move.
 
 use super::{
     Accompanied, Audiences, CompanionFinder, FileMove, Route, copies::may_write, step::fit_together,

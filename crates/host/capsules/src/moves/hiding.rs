@@ -52,6 +52,8 @@ pub struct FileMove {
     pub(super) context: Context,
     /// `None` for a delete that hides no photo.
     pub(super) route: Option<Route>,
+    /// The move of the folder around the file, if this is a part of it.
+    pub(super) folder: Option<Route>,
     pub(super) turn: Option<OwnedRwLockWriteGuard<()>>,
     /// Ordinary deletes run together, but not while a photo takes their files along.
     pub(super) shared_turn: Option<OwnedRwLockReadGuard<()>>,
@@ -89,6 +91,7 @@ impl Capsules {
             capsules: Arc::clone(self),
             context,
             route: Some(route),
+            folder: None,
             turn,
             shared_turn: None,
         })
@@ -114,9 +117,27 @@ impl Capsules {
             capsules: Arc::clone(self),
             context: context.clone(),
             route: None,
+            folder: None,
             turn: None,
             shared_turn: Some(turn),
         }))
+    }
+
+    /// Begins the move of one `file` of a `folder`. It takes no turn, because a step has many of these at once.
+    pub(super) fn move_with_folder(
+        self: &Arc<Self>,
+        context: &Context,
+        file: Route,
+        folder: &Route,
+    ) -> FileMove {
+        FileMove {
+            capsules: Arc::clone(self),
+            context: Context { read: Freshness::Local, ..context.clone() },
+            route: Some(file),
+            folder: Some(folder.clone()),
+            turn: None,
+            shared_turn: None,
+        }
     }
 
     pub(crate) fn has_private_folders(&self) -> Result<bool> {
@@ -133,7 +154,7 @@ impl Capsules {
 
     /// Whether the file at `path` would give away a photo that is hidden at `to`. A file in somebody else's private
     /// folder is theirs, and the caller must not learn of it.
-    fn gives_away(&self, context: &Context, path: &str, to: &str) -> Result<bool> {
+    pub(super) fn gives_away(&self, context: &Context, path: &str, to: &str) -> Result<bool> {
         let (grants, now_us) = self.realm.grants()?;
         let is_closed = is_private(&grants, path.as_bytes(), now_us) && !may(context, "get", path);
         Ok(!is_closed && hides(&grants, path, to, now_us))
@@ -197,17 +218,19 @@ impl FileMove {
         {
             return Ok(all);
         }
-        capsules.check_preview_caches(context, photo).await?;
+        let routes = match &self.folder {
+            Some(folder) => finder.routes_outside(context, photo, &folder.from).await?,
+            None => {
+                capsules.check_preview_caches(context, photo).await?;
+                finder.routes(context, photo).await?
+            }
+        };
         let refuse = |error: Error| {
             error.at(format!(
                 "file {} was not hidden, because a file that belongs to it cannot follow",
                 photo.from
             ))
         };
-        let mut routes = finder.routes(context, photo).await?;
-        for from in capsules.earlier_names(&photo.from).await? {
-            routes.extend(finder.own_routes(context, &Route { from, to: photo.to.clone() }).await?);
-        }
         for Route { from, to } in routes {
             let is_planned = all.change.txn.writes.contains_key(&from);
             if is_planned || !capsules.gives_away(context, &from, &photo.to)? {
@@ -272,7 +295,7 @@ impl FileMove {
                 }
                 Some(_) => continue,
                 None => {
-                    if planned.txn.writes.contains_key(&to) || self.has_value(to.clone()).await? {
+                    if planned.txn.writes.contains_key(&to) || self.is_taken(&to).await? {
                         continue;
                     }
                     let renamed = capsules.rename(context, &file.path, &to).await?;
@@ -286,10 +309,17 @@ impl FileMove {
         Err(Error::conflict(format!("{wanted} is taken, also with numbers; choose another folder")))
     }
 
-    async fn has_value(&self, key: String) -> Result<bool> {
-        self.capsules
-            .inspect(Freshness::Local, move |_, view| Ok(kv::revision(view, &key)? > 0))
-            .await
+    /// Whether `path` holds a value, or will get a file of the moving folder.
+    async fn is_taken(&self, path: &str) -> Result<bool> {
+        let awaited = self.folder.as_ref().and_then(|Route { from, to }| {
+            path.strip_prefix(to).map(|rest| format!("{from}{rest}"))
+        });
+        let path = path.to_owned();
+        let is_taken = self.capsules.inspect(Freshness::Local, move |_, view| {
+            let has_value = |key: &String| kv::revision(view, key).map(|revision| revision > 0);
+            Ok(has_value(&path)? || awaited.as_ref().map_or(Ok(false), has_value)?)
+        });
+        is_taken.await
     }
 }
 

@@ -1,16 +1,16 @@
 //! Moves a file or a whole folder, without replacing or exposing anything by accident.
 //!
 //! ```text
-//!   route          maps old paths to new ones
-//!   audience       compares the readers of two paths
-//!   check          predicts what a move would replace and expose
-//!   step           moves the files that fit into one transaction
-//!   hiding         takes a photo's companions along into a private folder, or refuses to hide it
-//!   following      takes its own previews and sidecars along in any other move
-//!   finder         asks the media feature for those companions
-//!   copies         recognises a move by copy and delete
-//!   earlier_names  remembers where such a move has left companions
-//!   late           refuses companions that arrive after their photo was hidden
+//!   route      maps old paths to new ones
+//!   audience   compares the readers of two paths
+//!   check      predicts what a move would replace and expose
+//!   step       moves the files that fit into one transaction
+//!   hiding     takes a photo's companions along into a private folder, or refuses to hide it
+//!   following  takes its own previews and sidecars along in any other move
+//!   finder     asks the media feature for those companions
+//!   ties       remembers them for a photo that gets a new name
+//!   copies     recognises a move by copy and delete
+//!   late       refuses companions that arrive after their photo was hidden
 //! ```
 //!
 //! A move stores no progress and changes no stored grant. Each file is at either its old or its new path, and each step
@@ -19,7 +19,6 @@
 mod audience;
 mod check;
 pub(crate) mod copies;
-mod earlier_names;
 mod finder;
 mod following;
 mod hiding;
@@ -27,6 +26,7 @@ pub(crate) mod late;
 mod recent;
 mod route;
 mod step;
+mod ties;
 
 pub(crate) use audience::{Audiences, hides};
 pub use check::MoveCheck;
@@ -36,3 +36,5 @@ pub(crate) use hiding::HidingState;
 pub use hiding::{Accompanied, FileMove};
 pub use route::Route;
 pub use step::{MoveFailure, MoveInput, MoveStep};
+pub(crate) use ties::TieNotes;
+pub use ties::{FormerCompanion, Tie};

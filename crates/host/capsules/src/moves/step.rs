@@ -1,11 +1,11 @@
 //! Moves the files that fit into one transaction.
 
 use super::{
-    FileMove, Route,
+    Accompanied, FileMove, Route, TieNotes,
     check::Survey,
     route::{Page, Transfer},
 };
-use crate::{Capsules, Change, Concluded};
+use crate::{Capsules, Change, Concluded, Found};
 use althing_media_kinds::MediaKind;
 use althing_operations::{Context, text::shell_word};
 use althing_protocol::{
@@ -67,6 +67,13 @@ pub struct MoveStep {
     pub change: Concluded,
 }
 
+impl MoveStep {
+    fn count(&mut self, file: &Found) {
+        self.paths.push(file.path.clone());
+        self.bytes += file.record.size();
+    }
+}
+
 /// A file that could not be moved.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MoveFailure {
@@ -97,7 +104,6 @@ impl Capsules {
         if route.is_folder() && input.after.is_none() {
             input.check_consent(&route, &self.survey_all(context, &route).await?)?;
         }
-        // A folder contains the companions of its photos.
         let mut single = None;
         if !route.is_folder() {
             let mut file = self.begin_move(context, &route.from, &route.to).await?;
@@ -153,19 +159,21 @@ impl Capsules {
         let began = Instant::now();
         let mut step = MoveStep::default();
         let mut change = Change::default();
+        let mut notes = TieNotes::default();
         for Transfer { source, to } in transfers {
             let from = &source.path;
-            match self.rename(context, from, to).await {
-                Ok(renamed) => {
+            let file = Route { from: from.clone(), to: to.to_string() };
+            match self.plan_transfer(context, route, &file).await {
+                Ok((planned, ties)) => {
                     let vacant = (!input.replace && !to.is_folder_marker()).then_some(0);
-                    let more = along(Route { from: from.clone(), to: to.to_string() }).await?;
-                    let moved = renamed.and(more).expect(to, vacant);
+                    let moved = planned.change.and(along(file).await?).expect(to, vacant);
                     if !change.is_empty() && !fit_together(&change, &moved) {
                         break;
                     }
                     change = change.and(moved);
-                    step.paths.push(from.clone());
-                    step.bytes += source.record.size();
+                    notes.append(ties);
+                    step.count(source);
+                    planned.companions.iter().for_each(|companion| step.count(companion));
                 }
                 // One bad file must not hold up those behind it for ever.
                 Err(error) if route.is_folder() && error.kind != Kind::Unavailable => {
@@ -186,13 +194,27 @@ impl Capsules {
         if let Some(file) = single {
             let all = file.with_followers(change).boxed().await?;
             change = all.change;
-            for companion in all.companions {
-                step.bytes += companion.record.size();
-                step.paths.push(companion.path);
-            }
+            all.companions.iter().for_each(|companion| step.count(companion));
         }
+        notes.store(self).await?;
         step.change = self.conclude(context, change, input.sign).await?;
         Ok(step)
+    }
+
+    /// Plans the move of one `file` of `route`. A folder contains the companions of its photos, except for those that
+    /// an earlier move has left elsewhere.
+    async fn plan_transfer(
+        self: &Arc<Self>,
+        context: &Context,
+        route: &Route,
+        file: &Route,
+    ) -> Result<(Accompanied, TieNotes)> {
+        let (change, notes) = self.plan_rename(context, &file.from, &file.to).await?;
+        if !route.is_folder() {
+            return Ok((Accompanied { change, companions: Vec::new() }, notes));
+        }
+        let file = self.move_with_folder(context, file.clone(), route);
+        Ok((file.with_companions(change).await?, notes))
     }
 }
 

@@ -1,0 +1,56 @@
+//! The companions that a move has separated from their photo.
+
+use super::{describe, names::destination};
+use crate::{Media, dates, pair};
+use althing_capsules::{
+    moves::{FormerCompanion, Route},
+    need,
+};
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+
+/// Whether `file` shared the photo's name, and so is part of its shot only on evidence.
+pub(super) fn is_namesake(file: &FormerCompanion) -> bool {
+    pair::stem(&file.path_then) == pair::stem(&file.photo_then)
+}
+
+/// Returns the move that puts `file` next to its photo, under the photo's new name.
+pub(super) fn route(photo: &Route, file: FormerCompanion) -> Route {
+    let earlier = Route { from: file.photo_then, to: photo.to.clone() };
+    Route { to: destination(&earlier, &file.path_then), from: file.path }
+}
+
+/// Returns the moves of the raw twins and Live Photo videos among `files`.
+pub(super) async fn parts(
+    media: &Media,
+    context: &Context,
+    photo: &Route,
+    files: Vec<FormerCompanion>,
+) -> Result<Vec<Route>> {
+    let mut parts = Vec::new();
+    for file in files.into_iter().filter(is_namesake) {
+        let paths = vec![photo.from.clone(), file.path.clone()];
+        if let Err(error) = dates::read_now(media, &paths).await {
+            // A client that has copied both files is moving them one by one.
+            if media.capsules.private_copy(context, &file.path).await?.is_some() {
+                continue;
+            }
+            return Err(undecided(context, &photo.from, &file.path, error).await);
+        }
+        if let [one, other] = &describe(media, context, paths).await?[..]
+            && pair::belongs_to_shot(one, other)
+        {
+            parts.push(route(photo, file));
+        }
+    }
+    Ok(parts)
+}
+
+async fn undecided(context: &Context, photo: &str, namesake: &str, error: Error) -> Error {
+    let may_know = context.allow(&need("get", namesake)).await.is_ok();
+    let namesake = if may_know { namesake } else { "a file that you may not read" };
+    error.at(format!(
+        "file {photo} was not hidden, because {namesake} once had the same name, and may be part of the same \
+         shot. Put what belongs together into a folder and move that, or try again once their dates can be read"
+    ))
+}

@@ -1,0 +1,205 @@
+//! Remembers a photo's companions when it gets a new name. Only their names connect them to it, and some stay behind:
+//! all of them over S3, and a raw file or a video in any move. Hiding the photo later must still find them.
+
+use super::{CompanionFinder, Route};
+use crate::{Capsules, Change, Found, derive::fact_key, json, keys::Keys, path};
+use althing_media_kinds::MediaKind;
+use althing_operations::Context;
+use althing_protocol::Result;
+use althing_realm::{Freshness, View, kv};
+use serde::{Deserialize, Serialize};
+use std::{ops::ControlFlow, sync::Arc};
+use uuid::Uuid;
+
+/// Followed by a tag for the note's content, so that a repeated move adds nothing.
+const FACT: &str = "companions/";
+/// Keeps a note well below the size limit of a value.
+const NOTE_COMPANIONS_MAX: usize = 16;
+
+/// A photo, and the files that may belong to it, going by their names.
+pub struct Tie {
+    /// The photo's path.
+    pub photo: String,
+    /// The paths of the other files.
+    pub companions: Vec<String>,
+}
+
+/// A file that was named like a companion of a photo, before one of them moved.
+pub struct FormerCompanion {
+    /// The photo's path at that time.
+    pub photo_then: String,
+    /// The file's path at that time.
+    pub path_then: String,
+    /// Its present path.
+    pub path: String,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Note {
+    photo: String,
+    companions: Vec<NotedFile>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct NotedFile {
+    path: String,
+    id: Uuid,
+}
+
+impl Note {
+    /// Returns the change that adds this note to the facts of the photo `id`. It is empty if they include it already.
+    fn attach(&self, view: &View, keys: &Keys, id: Uuid) -> Result<Change> {
+        let plain = json::encode(self);
+        let key = fact_key(id, &format!("{FACT}{}", keys.hash("companions", &plain)));
+        if kv::revision(view, &key)? > 0 {
+            return Ok(Change::default());
+        }
+        Ok(Change::default().put(&key, keys.seal(key.as_bytes(), &plain)?))
+    }
+
+    fn all_of(view: &View, photo: &Found) -> Result<Vec<Self>> {
+        let mut notes = Vec::new();
+        for id in photo.record.details.ids() {
+            kv::each(view, &fact_key(id, FACT), None, |key, stored| {
+                if let Some(plain) = photo.keys.unseal(&key, &stored.value)? {
+                    notes.push(json::decode(FACT, &plain)?);
+                }
+                Ok(ControlFlow::Continue(()))
+            })?;
+        }
+        Ok(notes)
+    }
+}
+
+/// Notes that must be stored before the copy or move that they were made for.
+#[derive(Default)]
+pub(crate) struct TieNotes(Vec<Change>);
+
+impl TieNotes {
+    pub(crate) fn append(&mut self, mut other: Self) {
+        self.0.append(&mut other.0);
+    }
+
+    /// Clients may not write facts, so the notes cannot be part of the move's own transaction.
+    pub(crate) async fn store(self, capsules: &Capsules) -> Result<()> {
+        let mut batch = Change::default();
+        for note in self.0 {
+            batch = batch.and(note);
+            if batch.is_full() {
+                capsules.commit_as_node(std::mem::take(&mut batch)).await?;
+            }
+        }
+        if batch.is_empty() { Ok(()) } else { capsules.commit_as_node(batch).await }
+    }
+}
+
+impl Capsules {
+    /// Returns the notes for a copy or move of `source`, whose result has the UUID `copy`.
+    pub(crate) async fn note_ties(
+        self: &Arc<Self>,
+        context: &Context,
+        source: &Found,
+        copy: Uuid,
+    ) -> Result<TieNotes> {
+        let (Some(finder), Some(_)) = (self.hiding.finder(), MediaKind::of_name(&source.path))
+        else {
+            return Ok(TieNotes::default());
+        };
+        let mut ties = finder.ties(context, &source.path).await?;
+        let source = source.clone();
+        let notes = self.inspect(Freshness::Local, move |this, view| {
+            let mut changes = Vec::new();
+            // A policy has rewritten the photo, and the facts of its old UUID will be pruned.
+            if copy != source.record.details.id {
+                for note in Note::all_of(view, &source)? {
+                    changes.push(note.attach(view, &source.keys, copy)?);
+                }
+            }
+            if source.is_old() && this.find(view, &source.path)?.is_some() {
+                // The names now belong to the file that has replaced this version.
+                ties.clear();
+            }
+            for Tie { photo, companions } in ties {
+                let found = this.find(view, &photo)?.map(|it| it.record.details.id);
+                let Some(id) = (photo == source.path).then_some(copy).or(found) else { continue };
+                let mut files = Vec::new();
+                for path in companions {
+                    let found = this.find(view, &path)?.map(|it| it.record.details.id);
+                    // The source keeps its UUID where it stays, and may have a new one where it arrives.
+                    let rewritten = (path == source.path && found != Some(copy)).then_some(copy);
+                    let ids = found.into_iter().chain(rewritten);
+                    files.extend(ids.map(|id| NotedFile { path: path.clone(), id }));
+                }
+                for files in files.chunks(NOTE_COMPANIONS_MAX) {
+                    let note = Note { photo: photo.clone(), companions: files.to_vec() };
+                    changes.push(note.attach(view, &source.keys, id)?);
+                }
+            }
+            Ok(TieNotes(changes))
+        });
+        notes.await
+    }
+
+    /// Returns the noted files that would give away the photo after its move. The caller may not be allowed to see them.
+    pub async fn former_companions(
+        self: &Arc<Self>,
+        context: &Context,
+        route: &Route,
+    ) -> Result<Vec<FormerCompanion>> {
+        self.records.catch_up(Freshness::Local).await?;
+        let photo = self.records.fetch(Freshness::Local, &route.from).await?;
+        let (Some(photo), Some(finder)) = (photo, self.hiding.finder()) else {
+            return Ok(Vec::new());
+        };
+        let noted = self
+            .inspect(Freshness::Local, move |this, view| this.find_noted(view, &*finder, &photo));
+        let mut companions = Vec::new();
+        for file in noted.await? {
+            if self.gives_away(context, &file.path, &route.to)? {
+                companions.push(file);
+            }
+        }
+        Ok(companions)
+    }
+
+    /// Finds the noted companions of `photo`, except those that are still named after another copy of it. Blocks.
+    fn find_noted(
+        &self,
+        view: &View,
+        finder: &dyn CompanionFinder,
+        photo: &Found,
+    ) -> Result<Vec<FormerCompanion>> {
+        let mut copies =
+            Vec::from_iter(photo.record.details.ids().flat_map(|it| self.files_with(it)));
+        copies.retain(|copy| *copy != photo.path);
+        let mut found = Vec::new();
+        for note in Note::all_of(view, photo)? {
+            for file in &note.companions {
+                for path in self.present_paths(view, &note.photo, file)? {
+                    if !copies.iter().any(|copy| finder.is_named_after(copy, &path)) {
+                        let (photo_then, path_then) = (note.photo.clone(), file.path.clone());
+                        found.push(FormerCompanion { photo_then, path_then, path });
+                    }
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    fn present_paths(&self, view: &View, photo: &str, file: &NotedFile) -> Result<Vec<String>> {
+        let paths = self.files_with(file.id);
+        let is_in_place = match paths.is_empty() {
+            // It was deleted, or saved anew. A file at its path counts, unless another photo has taken the name.
+            true => self.find(view, &file.path)?.is_some() && self.find(view, photo)?.is_none(),
+            // If so, any others are copies that somebody wanted.
+            false => paths.contains(&file.path),
+        };
+        Ok(if is_in_place { vec![file.path.clone()] } else { paths })
+    }
+
+    /// Returns the paths of the ordinary files that have the UUID `id`.
+    fn files_with(&self, id: Uuid) -> Vec<String> {
+        let paths = self.records.index().paths_of(id);
+        paths.iter().filter(|it| !path::is_reserved(it)).map(|it| it.to_string()).collect()
+    }
+}

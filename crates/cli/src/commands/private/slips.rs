@@ -2,14 +2,20 @@
 
 use super::reserves_reads;
 use crate::{commands::rights::Rights, context::Remote, prelude::printable};
-use althing_capsules::api::{
-    CAPSULE_LIST, FOLDER_SNAPSHOTS, ListInput, SnapshotListInput, TRASH_LIST, TrashListInput,
+use althing_capsules::{
+    Capsule,
+    api::{
+        CAPSULE_LIST, FOLDER_SNAPSHOTS, ListInput, SnapshotListInput, TRASH_LIST, TrashListInput,
+    },
+    limits::PAGE_ITEMS_MAX,
 };
 use althing_media::api::{CopiesInput, MEDIA_COPIES};
 use althing_node::api::realm::{ACCESS_KEY, KeyInput};
 use althing_operations::text::shell_word;
 use althing_protocol::{PublicKey, RequiredGrant, SYS, is_prefix};
 use std::collections::BTreeSet;
+
+const COPIES_NAMED_MAX: usize = 10;
 
 /// Returns the caller's private folders. Older nodes report none.
 async fn own(remote: &Remote) -> BTreeSet<String> {
@@ -43,32 +49,49 @@ pub(crate) async fn of_hiding(remote: &Remote, from: &str) -> Vec<String> {
     let has_others = trash.is_ok_and(|page| page.versions.iter().any(|it| it.path != from));
     let mut notes = Vec::from_iter(has_others.then(|| trash_note(from)));
     notes.extend(snapshot_note(remote, from).await);
-    notes.extend(source_note(remote, from).await);
-    notes.extend(copy_notes(remote, from).await);
+    let files = first_files(remote, from).await;
+    let is_uploaded = files.iter().any(|file| file.metadata.contains_key("mtime"));
+    notes.extend(is_uploaded.then(|| source_note(from)));
+    notes.extend(copy_notes(remote, from, files.into_iter().map(|it| it.path).collect()).await);
     notes
 }
 
-async fn copy_notes(remote: &Remote, photo: &str) -> Vec<String> {
-    let own = own(remote).await;
-    let found = remote.send(MEDIA_COPIES, &CopiesInput { paths: vec![photo.into()] }).await;
-    // The folders are those of previews, which move with the photo.
-    let copies =
-        found.into_iter().flat_map(|found| found.paths).filter(|path| !path.ends_with('/'));
-    let shared = copies.filter(|path| !own.iter().any(|folder| has(folder, path)));
-    shared.map(|path| format!("a copy of the photo stays open to others: {path}")).collect()
+/// Returns the file at `path`, or the first page of the files in that folder.
+async fn first_files(remote: &Remote, path: &str) -> Vec<Capsule> {
+    let input = ListInput {
+        prefix: path.into(),
+        recursive: true,
+        limit: Some(PAGE_ITEMS_MAX),
+        ..ListInput::default()
+    };
+    let listing = remote.send(CAPSULE_LIST, &input).await;
+    listing.into_iter().flat_map(|it| it.capsules).filter(|file| has(path, &file.path)).collect()
 }
 
-/// Warns that sync tools other than `ingest` will consider a moved file missing. For a folder, checks only its first
-/// files.
-async fn source_note(remote: &Remote, path: &str) -> Option<String> {
-    let input = ListInput { prefix: path.into(), recursive: true, ..ListInput::default() };
-    let files = remote.send(CAPSULE_LIST, &input).await.ok()?.capsules;
-    let is_copied = files.iter().any(|it| has(path, &it.path) && it.metadata.contains_key("mtime"));
-    is_copied.then(|| format!(
-        "another copy of its folder, by `althing file put` or an app, puts {} back, where others see it; to \
-         prevent that, move the original out of the folder that you copy from",
+async fn copy_notes(remote: &Remote, from: &str, mut paths: Vec<String>) -> Vec<String> {
+    paths.retain(|path| !path.ends_with('/'));
+    let photo = if paths == [from] { "the photo" } else { "one of its photos" };
+    let own = own(remote).await;
+    let found = remote.send(MEDIA_COPIES, &CopiesInput { paths }).await;
+    // The folders are those of previews, which move with the photo.
+    let copies = found.into_iter().flat_map(|found| found.paths);
+    let mut shared = copies.filter(|path| {
+        !path.ends_with('/') && !has(from, path) && !own.iter().any(|folder| has(folder, path))
+    });
+    let note =
+        |path: String| format!("a copy of {photo} stays open to others: {}", printable(&path));
+    let mut notes = Vec::from_iter(shared.by_ref().take(COPIES_NAMED_MAX).map(note));
+    notes.extend(shared.next().map(|_| "further copies stay open too".to_owned()));
+    notes
+}
+
+/// Sync tools other than `ingest` will consider a moved file missing.
+fn source_note(path: &str) -> String {
+    format!(
+        "if you upload the original folder again, with `althing file put` or an app, {} comes back, where \
+         others see it; to prevent that, move the original out of that folder",
         printable(path)
-    ))
+    )
 }
 
 /// Returns a note about the newest snapshot that covers `path`.

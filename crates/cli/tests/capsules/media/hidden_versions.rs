@@ -114,3 +114,39 @@ fn versions_under_an_older_name_are_found_across_gaps() {
         assert_eq!(house.paths(&folder), [format!("{folder}a")]);
     }
 }
+
+#[test]
+fn deleted_companions_are_hidden_with_their_photo() {
+    let house = household();
+    put_all(&house, "/nas", &["a.jpg.json"]);
+    house.says("file rm /nas/a.jpg.json");
+    put_all(&house, "/nas", &["a.jpg", "a.dng", "a.png", "a.xmp", "b.xmp"]);
+    house.says("file rm /nas/a.dng");
+    house.says("file mv /nas/a.jpg /trip/b.jpg");
+    house.put("/nas/a.jpg", "another photo");
+    house.put("/nas/a.xmp", "of another photo");
+    house.put("/trip/@eaDir/b.jpg/XL.jpg", "preview");
+    for path in ["/nas/b.xmp", "/trip/@eaDir/b.jpg/XL.jpg"] {
+        house.says(&format!("file rm {path}"));
+    }
+    house.says(&format!("{ANN} file mv /trip/b.jpg /home/ann/"));
+
+    house.says("file undelete / --replace");
+    let shared = ["a.jpg", "a.jpg.json", "a.png", "a.xmp", "b.xmp"];
+    assert_eq!(house.paths("/"), shared.map(|name| format!("/nas/{name}")));
+    assert_eq!(house.bytes("file get /nas/a.xmp"), b"of another photo");
+    house.says("file undelete /nas/a.dng");
+    house.says(&format!("{ANN} file undelete /trip"));
+    assert_eq!(house.bytes("file get /trip/@eaDir/b.jpg/XL.jpg"), b"preview");
+}
+
+#[test]
+fn hiding_a_copy_leaves_the_deleted_companions_of_the_original_and_names_it() {
+    let house = household();
+    put_all(&house, "/nas", &["a.jpg", "a.xmp"]);
+    house.says("file rm /nas/a.xmp");
+    house.says("file cp /nas/a.jpg /album/");
+    house.ends(&format!("{ANN} file mv /album /home/ann/"), 0, "open to others: /nas/a.jpg");
+    house.says("file undelete /nas");
+    assert_eq!(house.paths("/"), ["/nas/a.jpg", "/nas/a.xmp"]);
+}

@@ -97,6 +97,10 @@ impl CompanionFinder for Media {
         ties(self, context, path).boxed()
     }
 
+    fn name_prefixes(&self, photo: &str) -> Vec<String> {
+        CompanionNames::of(photo).map(|names| names.prefixes()).unwrap_or_default()
+    }
+
     fn is_named_after(&self, photo: &str, path: &str) -> bool {
         CompanionNames::of(photo).is_some_and(|names| names.contains(path))
     }

@@ -35,6 +35,9 @@ pub trait CompanionFinder: Send + Sync {
     /// Returns the ties that a new name for the photo at `path` would cut. Reads no content.
     fn ties<'a>(&'a self, context: &'a Context, path: &'a str) -> BoxFuture<'a, Result<Vec<Tie>>>;
 
+    /// Returns the prefixes below which all companions of `photo` lie.
+    fn name_prefixes(&self, photo: &str) -> Vec<String>;
+
     /// Whether `path` is named like a companion of `photo`.
     fn is_named_after(&self, photo: &str, path: &str) -> bool;
 

@@ -36,5 +36,5 @@ pub(crate) use hiding::HidingState;
 pub use hiding::{Accompanied, FileMove};
 pub use route::Route;
 pub use step::{MoveFailure, MoveInput, MoveStep};
-pub(crate) use ties::TieNotes;
 pub use ties::{FormerCompanion, Tie};
+pub(crate) use ties::{TieNotes, companion_ids};

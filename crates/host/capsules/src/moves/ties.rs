@@ -1,20 +1,24 @@
 //! Remembers a photo's companions when it gets a new name. Only their names connect them to it, and some stay behind:
 //! all of them over S3, and a raw file or a video in any move. Hiding the photo later must still find them.
+//!
+//! Companions that are in the trash are noted too, so that the trash can hide them along with the photo.
 
 use super::{CompanionFinder, Route};
-use crate::{Capsules, Change, Found, derive::fact_key, json, keys::Keys, path};
+use crate::{Capsules, Change, Found, derive::fact_key, json, keys::Keys, path, record::Record};
 use althing_media_kinds::MediaKind;
 use althing_operations::Context;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
-use std::{ops::ControlFlow, sync::Arc};
+use std::{collections::HashSet, ops::ControlFlow, sync::Arc};
 use uuid::Uuid;
 
 /// Followed by a tag for the note's content, so that a repeated move adds nothing.
 const FACT: &str = "companions/";
 /// Keeps a note well below the size limit of a value.
 const NOTE_COMPANIONS_MAX: usize = 16;
+/// For each of the names that a companion may have.
+const VERSIONS_SEARCHED_MAX: usize = 1_000;
 
 /// A photo, and the files that may belong to it, going by their names.
 pub struct Tie {
@@ -57,18 +61,25 @@ impl Note {
         Ok(Change::default().put(&key, keys.seal(key.as_bytes(), &plain)?))
     }
 
-    fn all_of(view: &View, photo: &Found) -> Result<Vec<Self>> {
+    fn all_of(view: &View, keys: &Keys, photo: &Record) -> Result<Vec<Self>> {
         let mut notes = Vec::new();
-        for id in photo.record.details.ids() {
+        for id in photo.details.ids() {
             kv::each(view, &fact_key(id, FACT), None, |key, stored| {
-                if let Some(plain) = photo.keys.unseal(&key, &stored.value)? {
-                    notes.push(json::decode(FACT, &plain)?);
+                // An unreadable note must not stop the trash.
+                if let Ok(Some(plain)) = keys.unseal(&key, &stored.value) {
+                    notes.extend(json::decode(FACT, &plain).ok());
                 }
                 Ok(ControlFlow::Continue(()))
             })?;
         }
         Ok(notes)
     }
+}
+
+/// Returns the UUIDs of all files that were noted for `photo`. Blocks.
+pub(crate) fn companion_ids(view: &View, keys: &Keys, photo: &Record) -> Result<HashSet<Uuid>> {
+    let files = Note::all_of(view, keys, photo)?.into_iter().flat_map(|note| note.companions);
+    Ok(files.map(|file| file.id).collect())
 }
 
 /// Notes that must be stored before the copy or move that they were made for.
@@ -94,50 +105,90 @@ impl TieNotes {
 }
 
 impl Capsules {
-    /// Returns the notes for a copy or move of `source`, whose result has the UUID `copy`.
+    /// Returns the notes for a copy or move of `source`, whose result has the UUID `new_id`.
     pub(crate) async fn note_ties(
         self: &Arc<Self>,
         context: &Context,
         source: &Found,
-        copy: Uuid,
+        new_id: Uuid,
     ) -> Result<TieNotes> {
         let (Some(finder), Some(_)) = (self.hiding.finder(), MediaKind::of_name(&source.path))
         else {
             return Ok(TieNotes::default());
         };
-        let mut ties = finder.ties(context, &source.path).await?;
+        // A companion may have been deleted a moment ago.
+        self.trash.fill(Freshness::Local).await?;
+        let ties = finder.ties(context, &source.path).await?;
         let source = source.clone();
         let notes = self.inspect(Freshness::Local, move |this, view| {
             let mut changes = Vec::new();
             // A policy has rewritten the photo, and the facts of its old UUID will be pruned.
-            if copy != source.record.details.id {
-                for note in Note::all_of(view, &source)? {
-                    changes.push(note.attach(view, &source.keys, copy)?);
+            if new_id != source.record.details.id {
+                for note in Note::all_of(view, &source.keys, &source.record)? {
+                    changes.push(note.attach(view, &source.keys, new_id)?);
                 }
             }
-            if source.is_old() && this.find(view, &source.path)?.is_some() {
-                // The names now belong to the file that has replaced this version.
-                ties.clear();
-            }
-            for Tie { photo, companions } in ties {
-                let found = this.find(view, &photo)?.map(|it| it.record.details.id);
-                let Some(id) = (photo == source.path).then_some(copy).or(found) else { continue };
-                let mut files = Vec::new();
-                for path in companions {
-                    let found = this.find(view, &path)?.map(|it| it.record.details.id);
-                    // The source keeps its UUID where it stays, and may have a new one where it arrives.
-                    let rewritten = (path == source.path && found != Some(copy)).then_some(copy);
-                    let ids = found.into_iter().chain(rewritten);
-                    files.extend(ids.map(|id| NotedFile { path: path.clone(), id }));
-                }
-                for files in files.chunks(NOTE_COMPANIONS_MAX) {
-                    let note = Note { photo: photo.clone(), companions: files.to_vec() };
-                    changes.push(note.attach(view, &source.keys, id)?);
+            // The names may by now belong to a file that has replaced this version.
+            if !source.is_old() || this.find(view, &source.path)?.is_none() {
+                for tie in ties {
+                    changes.extend(this.note_tie(view, &*finder, tie, &source, new_id)?);
                 }
             }
             Ok(TieNotes(changes))
         });
         notes.await
+    }
+
+    /// Returns the notes for one `tie`, in which `source` is the photo or a companion. Blocks.
+    fn note_tie(
+        &self,
+        view: &View,
+        finder: &dyn CompanionFinder,
+        Tie { photo, companions }: Tie,
+        source: &Found,
+        new_id: Uuid,
+    ) -> Result<Vec<Change>> {
+        let id_at = |path: &str| self.find(view, path).map(|it| Some(it?.record.details.id));
+        let mut files = Vec::new();
+        for path in companions {
+            let id = id_at(&path)?;
+            let rewritten = (path == source.path && id != Some(new_id)).then_some(new_id);
+            let ids = id.into_iter().chain(rewritten);
+            files.extend(ids.map(|id| NotedFile { path: path.clone(), id }));
+        }
+        let photo_id = if photo == source.path {
+            files.extend(self.deleted_companions(view, finder, &photo)?);
+            Some(new_id)
+        } else {
+            id_at(&photo)?
+        };
+        let Some(photo_id) = photo_id else { return Ok(Vec::new()) };
+        let note = |files: &[NotedFile]| Note { photo: photo.clone(), companions: files.to_vec() };
+        let notes = files.chunks(NOTE_COMPANIONS_MAX).map(note);
+        notes.map(|note| note.attach(view, &source.keys, photo_id)).collect()
+    }
+
+    /// Returns the companions that were deleted or replaced since `photo` came to its path. Blocks.
+    fn deleted_companions(
+        &self,
+        view: &View,
+        finder: &dyn CompanionFinder,
+        photo: &str,
+    ) -> Result<Vec<NotedFile>> {
+        let Some(arrival) = kv::get(view, photo)?.map(|it| it.create) else {
+            return Ok(Vec::new());
+        };
+        let mut versions = Vec::new();
+        for prefix in finder.name_prefixes(photo) {
+            let trash = &self.records.index().trash;
+            versions.extend(trash.starting_with(&prefix).take(VERSIONS_SEARCHED_MAX));
+        }
+        versions.retain(|version| {
+            version.is_file()
+                && version.position.index > arrival
+                && finder.is_named_after(photo, &version.path)
+        });
+        Ok(versions.iter().map(|it| NotedFile { path: it.path.to_string(), id: it.id }).collect())
     }
 
     /// Returns the noted files that would give away the photo after its move. The caller may not be allowed to see them.
@@ -173,7 +224,7 @@ impl Capsules {
             Vec::from_iter(photo.record.details.ids().flat_map(|it| self.files_with(it)));
         copies.retain(|copy| *copy != photo.path);
         let mut found = Vec::new();
-        for note in Note::all_of(view, photo)? {
+        for note in Note::all_of(view, &photo.keys, &photo.record)? {
             for file in &note.companions {
                 for path in self.present_paths(view, &note.photo, file)? {
                     if !copies.iter().any(|copy| finder.is_named_after(copy, &path)) {

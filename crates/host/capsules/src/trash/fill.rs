@@ -11,7 +11,13 @@ use super::{
     private_drops::PrivateDrops,
 };
 use crate::{
-    Change, Rule, camera::Cameras, chunk::Link, json, keys::Keys, moves::late, record::Record,
+    Change, Rule,
+    camera::Cameras,
+    chunk::Link,
+    json,
+    keys::Keys,
+    moves::{companion_ids, late},
+    record::Record,
 };
 use althing_machine::capsules::AtPath;
 use althing_protocol::{Kind, Result};
@@ -126,6 +132,7 @@ impl Trash {
         // The catalog lacks this batch's versions, so only the next batch can hide them.
         let mut unlisted = HashSet::new();
         let mut unlisted_paths = HashSet::new();
+        let mut unlisted_shared = HashSet::new();
         let mut unlisted_links = UnlistedLinks::default();
         'batch: while !change.is_full()
             && let Some((index, dropped)) = pending_from(next.index)?
@@ -144,15 +151,27 @@ impl Trash {
                         }
                     }
                     if let Some(to) = entry.hidden_at(&record)? {
-                        if unlisted_links.has_heirs() || unlisted_paths.contains(&old.path) {
+                        let companions = companion_ids(view, &keys, &record)?;
+                        if unlisted_links.has_heirs()
+                            || unlisted_paths.contains(&old.path)
+                            || !unlisted_shared.is_disjoint(&companions)
+                        {
                             break 'batch;
                         }
-                        let drafts = self.drafts(&record, next)?;
+                        let mut drafts = self.drafts(&record, next)?;
+                        drafts.extend(self.companion_versions(
+                            &record,
+                            &companions,
+                            &old.path,
+                            &to,
+                        )?);
                         change = hide_versions(change, view, &keys, drafts, &to, Reason::Draft)?;
                         if change.is_full() {
                             break 'batch;
                         }
                         change = change.and(late::mark_hidden(&keys, &old.path, &to)?);
+                    } else {
+                        unlisted_shared.insert(record.details.id);
                     }
                     if let Some(version) = Version::of(next, &record)
                         && let Some(heir) = version.heir()

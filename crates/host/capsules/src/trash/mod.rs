@@ -14,6 +14,7 @@
 
 mod carry;
 mod check;
+mod companions;
 mod destroy;
 mod detour;
 mod displaced;

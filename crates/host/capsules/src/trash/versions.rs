@@ -204,6 +204,13 @@ impl Versions {
         self.after(start.into(), Position::LAST).map(|version| version.path)
     }
 
+    /// The versions of all paths that start with `prefix`, in the order of [`Self::after`].
+    pub(crate) fn starting_with(&self, prefix: &str) -> impl Iterator<Item = Version> {
+        let next = |version: &Version| self.after((*version.path).into(), version.position);
+        std::iter::successors(self.after(prefix.into(), Position::LAST), next)
+            .take_while(move |version| version.path.starts_with(prefix))
+    }
+
     /// Like [`Self::after`], but only among the versions that versioning keeps.
     pub(super) fn kept_after(&self, path: Path, position: Position) -> Option<Version> {
         self.next_in(&self.kept, &path, position)

@@ -135,6 +135,20 @@ fn hiding_a_copy_leaves_the_original_its_companions() {
 }
 
 #[test]
+fn edited_photo_is_hidden_with_its_former_companions_but_an_edited_copy_is_not() {
+    let house = household();
+    put_all(&house, "/nas", &["a.jpg", "._a.jpg", "b.jpg", "._b.jpg"]);
+    house.says("file mv /nas/a.jpg /trip/");
+    house.says("file cp /nas/b.jpg /trip/");
+    for path in ["/trip/a.jpg", "/trip/b.jpg"] {
+        house.put(path, "rotated");
+        house.put(path, "cropped");
+        house.says(&format!("{ANN} file mv {path} /home/ann/"));
+    }
+    assert_eq!(house.paths("/"), ["/nas/._b.jpg", "/nas/b.jpg"]);
+}
+
+#[test]
 fn photo_that_a_policy_rewrote_still_knows_its_companions() {
     let house = household();
     house.user.write("plain.yaml", "encryption: none");

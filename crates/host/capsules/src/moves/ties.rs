@@ -40,7 +40,8 @@ pub struct FormerCompanion {
 
 #[derive(Serialize, Deserialize)]
 struct Note {
-    photo: String,
+    /// With its UUID at that time. A later version inherits the note, but the copies of that time keep that UUID.
+    photo: NotedFile,
     companions: Vec<NotedFile>,
 }
 
@@ -76,10 +77,47 @@ impl Note {
     }
 }
 
-/// Returns the UUIDs of all files that were noted for `photo`. Blocks.
-pub(crate) fn companion_ids(view: &View, keys: &Keys, photo: &Record) -> Result<HashSet<Uuid>> {
-    let files = Note::all_of(view, keys, photo)?.into_iter().flat_map(|note| note.companions);
-    Ok(files.map(|file| file.id).collect())
+/// The UUIDs in the notes of one photo.
+pub(crate) struct NotedIds {
+    /// Those that the photo has, or has had.
+    pub(crate) photo: HashSet<Uuid>,
+    pub(crate) companions: HashSet<Uuid>,
+}
+
+impl NotedIds {
+    /// Blocks.
+    pub(crate) fn of(view: &View, keys: &Keys, photo: &Record) -> Result<Self> {
+        Ok(Self::among(&Note::all_of(view, keys, photo)?, photo))
+    }
+
+    fn among(notes: &[Note], photo: &Record) -> Self {
+        Self {
+            photo: photo.details.ids().chain(notes.iter().map(|note| note.photo.id)).collect(),
+            companions: notes.iter().flat_map(|note| &note.companions).map(|it| it.id).collect(),
+        }
+    }
+}
+
+/// Adds the notes of a `dropped` photo to the file that replaced it, until `change` is full. Returns whether that file
+/// has them all already. Blocks.
+pub(crate) fn pass_on_ties(
+    change: &mut Change,
+    view: &View,
+    keys: &Keys,
+    dropped: &Record,
+) -> Result<bool> {
+    let origin =
+        dropped.details.origin.as_ref().filter(|it| MediaKind::of_name(&it.path).is_some());
+    let Some(heir) = origin.and_then(|it| it.replaced_by) else { return Ok(true) };
+    let mut has_all = true;
+    for note in Note::all_of(view, keys, dropped)? {
+        let missing = note.attach(view, keys, heir)?;
+        has_all &= missing.is_empty();
+        if !change.is_full() {
+            *change = std::mem::take(change).and(missing);
+        }
+    }
+    Ok(has_all)
 }
 
 /// Notes that must be stored before the copy or move that they were made for.
@@ -156,16 +194,17 @@ impl Capsules {
             let ids = id.into_iter().chain(rewritten);
             files.extend(ids.map(|id| NotedFile { path: path.clone(), id }));
         }
-        let photo_id = if photo == source.path {
+        let (id, new_id) = if photo == source.path {
             files.extend(self.deleted_companions(view, finder, &photo)?);
-            Some(new_id)
+            (source.record.details.id, new_id)
         } else {
-            id_at(&photo)?
+            let Some(id) = id_at(&photo)? else { return Ok(Vec::new()) };
+            (id, id)
         };
-        let Some(photo_id) = photo_id else { return Ok(Vec::new()) };
+        let photo = NotedFile { path: photo, id };
         let note = |files: &[NotedFile]| Note { photo: photo.clone(), companions: files.to_vec() };
         let notes = files.chunks(NOTE_COMPANIONS_MAX).map(note);
-        notes.map(|note| note.attach(view, &source.keys, photo_id)).collect()
+        notes.map(|note| note.attach(view, &source.keys, new_id)).collect()
     }
 
     /// Returns the companions that were deleted or replaced since `photo` came to its path. Blocks.
@@ -220,15 +259,17 @@ impl Capsules {
         finder: &dyn CompanionFinder,
         photo: &Found,
     ) -> Result<Vec<FormerCompanion>> {
-        let mut copies =
-            Vec::from_iter(photo.record.details.ids().flat_map(|it| self.files_with(it)));
+        let notes = Note::all_of(view, &photo.keys, &photo.record)?;
+        let ids = NotedIds::among(&notes, &photo.record).photo;
+        let mut copies = Vec::from_iter(ids.into_iter().flat_map(|id| self.files_with(id)));
         copies.retain(|copy| *copy != photo.path);
         let mut found = Vec::new();
-        for note in Note::all_of(view, &photo.keys, &photo.record)? {
+        for note in notes {
             for file in &note.companions {
-                for path in self.present_paths(view, &note.photo, file)? {
+                for path in self.present_paths(view, &note.photo.path, file)? {
                     if !copies.iter().any(|copy| finder.is_named_after(copy, &path)) {
-                        let (photo_then, path_then) = (note.photo.clone(), file.path.clone());
+                        let photo_then = note.photo.path.clone();
+                        let path_then = file.path.clone();
                         found.push(FormerCompanion { photo_then, path_then, path });
                     }
                 }

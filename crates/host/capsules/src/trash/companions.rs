@@ -1,18 +1,18 @@
 //! Finds the companions of a hidden photo that were deleted or replaced earlier. They would show it in the trash.
 
 use super::{Fate, Position, Trash, entry::COPIES_SEARCHED_MAX};
-use crate::{maintenance::Place, moves::hides, record::Record};
+use crate::{
+    maintenance::Place,
+    moves::{NotedIds, hides},
+};
 use althing_protocol::Result;
-use std::collections::HashSet;
-use uuid::Uuid;
 
 impl Trash {
-    /// The still visible versions of the `companions` of `photo`, which was hidden by a move from `from` to `to`. None
+    /// The still visible versions of the companions of a photo that was hidden by a move from `from` to `to`. None
     /// count while a copy of the photo is shared, since they may be that copy's.
     pub(super) fn companion_versions(
         &self,
-        photo: &Record,
-        companions: &HashSet<Uuid>,
+        NotedIds { photo, companions }: &NotedIds,
         from: &str,
         to: &str,
     ) -> Result<Vec<Position>> {
@@ -21,7 +21,7 @@ impl Trash {
         // What was more private than the photo is somebody else's.
         let gives_away =
             |path: &str| hides(&grants, path, to, now_us) && !hides(&grants, from, path, now_us);
-        let mut copies = photo.details.ids().flat_map(|id| index.paths_of(id));
+        let mut copies = photo.iter().flat_map(|id| index.paths_of(*id));
         if companions.is_empty() || copies.any(|path| gives_away(&path)) {
             return Ok(Vec::new());
         }

@@ -16,7 +16,7 @@ use crate::{
     chunk::Link,
     json,
     keys::Keys,
-    moves::{companion_ids, late},
+    moves::{NotedIds, late, pass_on_ties},
     record::Record,
 };
 use althing_machine::capsules::AtPath;
@@ -144,6 +144,10 @@ impl Trash {
             {
                 let successor = entry.successor(old)?;
                 if let Some(record) = entry.record_for_trash(old, successor)? {
+                    // A later entry may need these notes, and can read them only once they are committed.
+                    if !pass_on_ties(&mut change, view, &keys, &record)? {
+                        break 'batch;
+                    }
                     if let Some(hiding) = Hiding::of(realm, &record)? {
                         change = self.hide_earlier(change, view, &keys, &hiding)?;
                         if change.is_full() || hiding.ids.iter().any(|id| unlisted.contains(id)) {
@@ -151,20 +155,15 @@ impl Trash {
                         }
                     }
                     if let Some(to) = entry.hidden_at(&record)? {
-                        let companions = companion_ids(view, &keys, &record)?;
+                        let noted = NotedIds::of(view, &keys, &record)?;
                         if unlisted_links.has_heirs()
                             || unlisted_paths.contains(&old.path)
-                            || !unlisted_shared.is_disjoint(&companions)
+                            || !unlisted_shared.is_disjoint(&noted.companions)
                         {
                             break 'batch;
                         }
                         let mut drafts = self.drafts(&record, next)?;
-                        drafts.extend(self.companion_versions(
-                            &record,
-                            &companions,
-                            &old.path,
-                            &to,
-                        )?);
+                        drafts.extend(self.companion_versions(&noted, &old.path, &to)?);
                         change = hide_versions(change, view, &keys, drafts, &to, Reason::Draft)?;
                         if change.is_full() {
                             break 'batch;

@@ -158,7 +158,7 @@ pub(crate) struct Origin {
     fate: Option<Fate>,
     /// The capsule that took this one's place, or a later one if that is gone. It leads back here after a rename.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    replaced_by: Option<Uuid>,
+    pub(crate) replaced_by: Option<Uuid>,
     /// Whether it was a later version that moved to the private path in `fate`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_draft: bool,

@@ -134,7 +134,7 @@ fn making_a_photo_private_reports_what_remains_visible() {
     house.ends(
         "--token-file ann.token file mv /archive/b.jpg /home/ann/",
         0,
-        "/archive/b.jpg back",
+        "/archive/b.jpg comes back",
     );
     house.ends("--token-file ann.token file mv /photos/b.jpg /home/Ann/", 0, "outside the private");
 }

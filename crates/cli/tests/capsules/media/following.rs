@@ -148,6 +148,138 @@ fn edited_photo_is_hidden_with_its_former_companions_but_an_edited_copy_is_not()
     assert_eq!(house.paths("/"), ["/nas/._b.jpg", "/nas/b.jpg"]);
 }
 
+/// The ways in which programs save a file.
+#[derive(Clone, Copy, Debug)]
+enum Save {
+    Overwrite,
+    RenameDraft,
+    DeleteFirst,
+    DeleteAndReserve,
+}
+
+impl Save {
+    const ALL: [Self; 4] =
+        [Self::Overwrite, Self::RenameDraft, Self::DeleteFirst, Self::DeleteAndReserve];
+
+    fn run(self, house: &House, path: &str, content: impl AsRef<[u8]>) {
+        match self {
+            Self::Overwrite => house.put(path, content),
+            Self::RenameDraft => {
+                house.put("/draft", content);
+                house.says(&format!("file mv /draft {path} --replace"));
+            }
+            Self::DeleteFirst => {
+                house.says(&format!("file rm {path}"));
+                house.put(path, content);
+            }
+            Self::DeleteAndReserve => {
+                Self::DeleteFirst.run(house, path, "");
+                house.put(path, content);
+            }
+        }
+    }
+}
+
+fn forget_old_versions(house: &House) {
+    house.says("file empty-trash / --yes");
+    house.says("file gc");
+}
+
+#[test]
+fn edited_raw_file_is_hidden_with_its_photo() {
+    let edited = [HEIC, b"developed"].concat();
+    let afterwards: [fn(&House); 3] = [
+        |_| {},
+        forget_old_versions,
+        |house| {
+            house.says("file mv /raws /archive");
+            forget_old_versions(house);
+        },
+    ];
+    let house = household();
+    for save in Save::ALL {
+        for (case, then) in afterwards.iter().enumerate() {
+            let name = format!("{save:?}-{case}");
+            house.put(&format!("/roll/{name}.heic"), HEIC);
+            house.put(&format!("/roll/{name}.dng"), HEIC);
+            house.says(&format!("file mv /roll/{name}.dng /raws/"));
+            save.run(&house, &format!("/raws/{name}.dng"), &edited);
+            then(&house);
+            house.says(&format!("{ANN} file mv /roll/{name}.heic /home/ann/"));
+            assert_eq!(house.paths("/"), [""; 0]);
+            assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/{name}.dng")), edited);
+        }
+    }
+}
+
+#[test]
+fn photo_and_sidecar_stay_tied_however_both_are_saved() {
+    let house = household();
+    for save in Save::ALL {
+        for keeps_trash in [true, false] {
+            let name = format!("{save:?}-{keeps_trash}");
+            put_all(&house, "/nas", &[&format!("{name}.jpg"), &format!("._{name}.jpg")]);
+            house.says(&format!("file mv /nas/{name}.jpg /trip/"));
+            house.says(&format!("file mv /nas /{name}"));
+            for content in ["first", "second"] {
+                save.run(&house, &format!("/{name}/._{name}.jpg"), content);
+                save.run(&house, &format!("/trip/{name}.jpg"), content);
+            }
+            if !keeps_trash {
+                forget_old_versions(&house);
+            }
+            house.says(&format!("{ANN} file mv /trip/{name}.jpg /home/ann/"));
+            assert_eq!(house.paths("/"), [""; 0]);
+            let trash = house.says("file list --deleted -r /");
+            assert!(!trash.contains(&name), "{trash}");
+        }
+    }
+}
+
+#[test]
+fn edited_sidecar_is_hidden_although_a_copy_of_the_old_one_exists() {
+    let house = household();
+    put_all(&house, "/nas", &["a.jpg", "._a.jpg"]);
+    house.says("file mv /nas/a.jpg /trip/");
+    house.says("file cp /nas/._a.jpg /old/");
+    house.put("/nas/._a.jpg", "tagged");
+    house.says(&format!("{ANN} file mv /trip/a.jpg /home/ann/"));
+    assert_eq!(house.paths("/"), [""; 0]);
+}
+
+#[test]
+fn what_another_photo_wrote_over_a_companion_stays() {
+    let house = household();
+    let names = ["._a.heic", "a.dng", "a.heic", "a.xmp"];
+    let put_roll = |content| names.map(|name| house.put(&format!("/roll/{name}"), content));
+    put_roll(HEIC);
+    house.says("file mv /roll/a.heic /trip/");
+    put_roll(PHOTO);
+    house.says("file mv /roll /archive");
+    house.says(&format!("{ANN} file mv /trip/a.heic /home/ann/"));
+    assert_eq!(house.paths("/"), names.map(|name| format!("/archive/{name}")));
+}
+
+#[test]
+fn sidecar_that_a_policy_rewrote_is_still_found_and_its_links_end_with_it() {
+    let house = household();
+    house.user.write("plain.yaml", "encryption: none");
+    house.says("policy set /plain plain.yaml");
+    put_all(&house, "/plain", &["a.jpg", "a.png", "a.xmp"]);
+    house.says("file mv /plain/a.jpg /trip/");
+    house.says("file mv /plain/a.xmp /sidecars/");
+    forget_old_versions(&house);
+    house.says(&format!("{ANN} file mv /trip/a.jpg /home/ann/"));
+    assert_eq!(house.paths("/"), ["/plain/a.png"]);
+
+    let links = || house.json("kv list /.althing/nodes/companion-heirs/ --all")["items"].clone();
+    assert_eq!(links().as_array().unwrap().len(), 1);
+    house.says(&format!("{ANN} file mv /home/ann/a.xmp /sidecars/"));
+    house.says("file rm /sidecars/a.xmp");
+    forget_old_versions(&house);
+    assert_eq!(links(), json!([]));
+}
+
 #[test]
 fn photo_that_a_policy_rewrote_still_knows_its_companions() {
     let house = household();

@@ -9,11 +9,6 @@ use althing_capsules::{
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 
-/// Whether `file` shared the photo's name, and so is part of its shot only on evidence.
-pub(super) fn is_namesake(file: &FormerCompanion) -> bool {
-    pair::stem(&file.path_then) == pair::stem(&file.photo_then)
-}
-
 /// Returns the move that puts `file` next to its photo, under the photo's new name.
 pub(super) fn route(photo: &Route, file: FormerCompanion) -> Route {
     let earlier = Route { from: file.photo_then, to: photo.to.clone() };
@@ -28,7 +23,7 @@ pub(super) async fn parts(
     files: Vec<FormerCompanion>,
 ) -> Result<Vec<Route>> {
     let mut parts = Vec::new();
-    for file in files.into_iter().filter(is_namesake) {
+    for file in files.into_iter().filter(FormerCompanion::is_namesake) {
         let paths = vec![photo.from.clone(), file.path.clone()];
         if let Err(error) = dates::read_now(media, &paths).await {
             // A client that has copied both files is moving them one by one.

@@ -163,7 +163,7 @@ async fn routes_of_shot(
             routes.push(Route { to: destination(part, &from), from });
         }
         let separated = media.capsules.former_companions(context, part).await?;
-        let sidecars = separated.into_iter().filter(|file| !former::is_namesake(file));
+        let sidecars = separated.into_iter().filter(|file| !file.is_namesake());
         former_routes.extend(sidecars.map(|file| former::route(part, file)));
     }
     routes.extend(former_routes);

@@ -86,20 +86,31 @@ impl Capsules {
 
 /// Deletes metadata extracted from destroyed capsules.
 pub(super) async fn prune_facts(records: &Arc<Records>) -> Result<()> {
-    // The catalog must be no older than the view, or a new capsule would count as destroyed.
-    let view = records.realm.view(Freshness::Local).await?;
-    records.catch_up(Freshness::Local).await?;
-    let unused = blocking_with(records, move |records| {
-        let mut unused = Vec::new();
-        kv::each(&view, FACTS, None, |key, _| {
-            let key = String::from_utf8_lossy(&key);
-            let id = key[FACTS.len()..].split('/').next().and_then(|id| Uuid::try_parse(id).ok());
-            if id.is_some_and(|id| !records.index().knows(id)) {
-                unused.push(key.into_owned());
-            }
-            Ok(ControlFlow::Continue(()))
-        })?;
-        Ok(unused)
-    });
-    records.delete(unused.await?).await
+    records.prune_keys(FACTS, |rest| rest.split('/').next()).await
+}
+
+impl Records {
+    /// Deletes the keys below `prefix` that belong to destroyed capsules. `id_in` finds the UUID in the rest of a key.
+    pub(crate) async fn prune_keys(
+        self: &Arc<Self>,
+        prefix: &'static str,
+        id_in: fn(&str) -> Option<&str>,
+    ) -> Result<()> {
+        // The catalog must be no older than the view, or a new capsule would count as destroyed.
+        let view = self.realm.view(Freshness::Local).await?;
+        self.catch_up(Freshness::Local).await?;
+        let unused = blocking_with(self, move |records| {
+            let mut unused = Vec::new();
+            kv::each(&view, prefix, None, |key, _| {
+                let key = String::from_utf8_lossy(&key);
+                let id = id_in(&key[prefix.len()..]).and_then(|id| Uuid::try_parse(id).ok());
+                if id.is_some_and(|id| !records.index().knows(id)) {
+                    unused.push(key.into_owned());
+                }
+                Ok(ControlFlow::Continue(()))
+            })?;
+            Ok(unused)
+        });
+        self.delete(unused.await?).await
+    }
 }

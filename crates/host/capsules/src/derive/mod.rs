@@ -29,6 +29,7 @@ use crate::{
     Body, Found, WHOLE,
     get::started,
     maintenance::LayoutOverride,
+    moves::prune_heirs,
     records::Records,
     store::Store,
     tasks::turn,
@@ -95,6 +96,7 @@ impl Results {
         if self.records.realm.leads() {
             measure::prune_measures(&self.records).await?;
             facts::prune_facts(&self.records).await?;
+            prune_heirs(&self.records).await?;
         }
         Ok(())
     }

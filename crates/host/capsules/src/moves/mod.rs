@@ -37,4 +37,4 @@ pub use hiding::{Accompanied, FileMove};
 pub use route::Route;
 pub use step::{MoveFailure, MoveInput, MoveStep};
 pub use ties::{FormerCompanion, Tie};
-pub(crate) use ties::{NotedIds, TieNotes, pass_on_ties};
+pub(crate) use ties::{NotedIds, TieNotes, pass_on_ties, prune_heirs};

@@ -41,6 +41,7 @@ impl Trash {
     /// Call this before versions leave the trash. If a folder became private after a file was deleted there, that
     /// version is the only evidence that hides the file at its earlier paths.
     pub(crate) async fn keep_hidden(self: &Arc<Self>, leaving: Vec<Position>) -> Result<()> {
+        self.pass_on_ties_of(leaving.clone()).await?;
         self.bridge(leaving.iter().copied().collect()).await?;
         let mut pending = blocking_with(self, move |this| this.hidings(leaving)).await?;
         while !pending.is_empty() {

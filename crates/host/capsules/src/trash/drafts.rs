@@ -1,7 +1,7 @@
 //! Finds the earlier versions of a file, so that they can be hidden with it, or named when it is destroyed.
 
 use super::{Fate, Position, Trash, Version, entry::COPIES_SEARCHED_MAX};
-use crate::{maintenance::Place, moves::hides, record::Record, saves::SAVE_US_MAX};
+use crate::{maintenance::Place, moves::hides, saves::SAVE_US_MAX};
 use althing_protocol::Result;
 use std::{
     collections::{BTreeMap, HashSet},
@@ -12,13 +12,7 @@ use uuid::Uuid;
 type Drafts = BTreeMap<Position, Version>;
 
 impl Trash {
-    /// The still visible versions that led up to `file`, which left its path at `position`, under any of its names.
-    pub(super) fn drafts(&self, file: &Record, position: Position) -> Result<Vec<Position>> {
-        let Some(last) = Version::of(position, file) else { return Ok(Vec::new()) };
-        Ok(self.drafts_of(&last, file.details.ids())?.into_keys().collect())
-    }
-
-    /// The same for the version `last`, whose capsule has had these `ids`.
+    /// The still visible versions that led up to `last` under any of its names. Its capsule has had these `ids`.
     pub(super) fn drafts_of(
         &self,
         last: &Version,

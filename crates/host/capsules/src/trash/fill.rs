@@ -4,21 +4,12 @@
 //! and a lagging node cannot bring back a version that was destroyed.
 
 use super::{
-    Position, Snapshots, Trash, VERSIONS, Version,
-    detour::{Hiding, Reason, hide_versions},
+    Position, Trash, VERSIONS,
+    batch::{Batch, Progress},
     entry::Entry,
-    lineage::{UnlistedLinks, link},
     private_drops::PrivateDrops,
 };
-use crate::{
-    Change, Rule,
-    camera::Cameras,
-    chunk::Link,
-    json,
-    keys::Keys,
-    moves::{NotedIds, late, pass_on_ties},
-    record::Record,
-};
+use crate::{Change, Rule, chunk::Link, json, keys::Keys, record::Record};
 use althing_machine::capsules::AtPath;
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View, blocking_with, kv};
@@ -35,8 +26,8 @@ struct Cursor {
     revision: u64,
 }
 
-/// One transaction that adds records to the trash and advances the cursor.
-struct Batch {
+/// The change of a batch, which also advances the cursor.
+struct Advance {
     change: Change,
     cursor_revision: u64,
 }
@@ -110,7 +101,7 @@ impl Trash {
         view: &View,
         last: u64,
         later: &Mutex<PrivateDrops>,
-    ) -> Result<Option<Batch>> {
+    ) -> Result<Option<Advance>> {
         let realm = &self.records.realm;
         let Cursor { mut next, revision } = self.cursor(view)?;
         realm.forget_dropped(next.index);
@@ -125,88 +116,21 @@ impl Trash {
             realm.forget_dropped(last + 1);
             return Ok(None);
         };
-        let snapshots = Snapshots::of(view)?;
-        // An unreadable list must not stop the trash.
-        let cameras = Cameras::read(view, &keys).unwrap_or_default();
-        let mut change = Change::default();
-        // The catalog lacks this batch's versions, so only the next batch can hide them.
-        let mut unlisted = HashSet::new();
-        let mut unlisted_paths = HashSet::new();
-        let mut unlisted_shared = HashSet::new();
-        let mut unlisted_links = UnlistedLinks::default();
-        'batch: while !change.is_full()
-            && let Some((index, dropped)) = pending_from(next.index)?
-        {
+        let mut batch = Batch::new(self, view, &keys)?;
+        'batch: while let Some((index, dropped)) = pending_from(next.index)? {
             next = next.max(Position { index, number: 0 });
             let entry = Entry::new(&self.records, view, &keys, index, &dropped, later);
-            while !change.is_full()
-                && let Some(old) = dropped.old.get(next.number as usize)
-            {
-                let successor = entry.successor(old)?;
-                if let Some(record) = entry.record_for_trash(old, successor)? {
-                    // A later entry may need these notes, and can read them only once they are committed.
-                    if !pass_on_ties(&mut change, view, &keys, &record)? {
-                        break 'batch;
-                    }
-                    if let Some(hiding) = Hiding::of(realm, &record)? {
-                        change = self.hide_earlier(change, view, &keys, &hiding)?;
-                        if change.is_full() || hiding.ids.iter().any(|id| unlisted.contains(id)) {
-                            break 'batch;
-                        }
-                    }
-                    if let Some(to) = entry.hidden_at(&record)? {
-                        let noted = NotedIds::of(view, &keys, &record)?;
-                        if unlisted_links.has_heirs()
-                            || unlisted_paths.contains(&old.path)
-                            || !unlisted_shared.is_disjoint(&noted.companions)
-                        {
-                            break 'batch;
-                        }
-                        let mut drafts = self.drafts(&record, next)?;
-                        drafts.extend(self.companion_versions(&noted, &old.path, &to)?);
-                        change = hide_versions(change, view, &keys, drafts, &to, Reason::Draft)?;
-                        if change.is_full() {
-                            break 'batch;
-                        }
-                        change = change.and(late::mark_hidden(&keys, &old.path, &to)?);
-                    } else {
-                        unlisted_shared.insert(record.details.id);
-                    }
-                    if let Some(version) = Version::of(next, &record)
-                        && let Some(heir) = version.heir()
-                    {
-                        if unlisted_links.affect(&version, heir) {
-                            break 'batch;
-                        }
-                        for earlier in self.predecessors(&version, heir) {
-                            if change.is_full() {
-                                break 'batch;
-                            }
-                            change = link(change, view, &keys, earlier.position, heir)?;
-                            if change.txn.writes.contains_key(&earlier.position.key()) {
-                                unlisted.insert(earlier.id);
-                                unlisted_links.add(&earlier.path, Some(heir));
-                            }
-                        }
-                    }
-                    change = change.and(cameras.adopt(view, &keys, &old.path, &record)?);
-                    unlisted.insert(record.details.id);
-                    unlisted_paths.insert(old.path.clone());
-                    change = entry.add_record(change, &record, next, &snapshots)?;
-                    if change.txn.writes.contains_key(&next.key()) {
-                        unlisted_links
-                            .add(&old.path, record.details.origin.and_then(|it| it.replaced_by));
-                    }
+            while let Some(old) = dropped.old.get(next.number as usize) {
+                if batch.add(&entry, old, next)? == Progress::Postponed {
+                    break 'batch;
                 }
-                change = entry.add_marker(change, old, next, successor)?;
                 next.number += 1;
             }
-            if next.number as usize >= dropped.old.len() {
-                next = Position { index: index + 1, number: 0 };
-            }
+            next = Position { index: index + 1, number: 0 };
         }
+        let change = batch.into_change();
         let change = change.expect(CURSOR, Some(revision)).put(CURSOR, json::encode(&next));
-        Ok(Some(Batch { change, cursor_revision: revision }))
+        Ok(Some(Advance { change, cursor_revision: revision }))
     }
 
     /// Returns the links of records trashed after `index` or still pending, which a GC based on that index would

@@ -1,7 +1,7 @@
 //! Keeps the chain of `replaced_by` whole, so that a file's earlier versions can be found under its older names.
 
 use super::{Fate, Position, Trash, Version, record};
-use crate::{Change, keys::Keys, saves::SAVE_US_MAX};
+use crate::{Change, keys::Keys};
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, blocking_with};
 use std::{
@@ -32,10 +32,13 @@ impl UnlistedLinks {
         !self.heirs.is_empty()
     }
 
-    /// Whether [`Trash::predecessors`] could miss a version.
-    pub(super) fn affect(&self, version: &Version, heir: Uuid) -> bool {
-        self.paths_without_heir.contains(&*version.path)
-            || (heir != version.id && self.heirs.contains(&version.id))
+    pub(super) fn has_heir(&self, id: Uuid) -> bool {
+        self.heirs.contains(&id)
+    }
+
+    /// Whether a file was deleted at `path`, which may have been the first step of a save.
+    pub(super) fn lacks_heir(&self, path: &str) -> bool {
+        self.paths_without_heir.contains(path)
     }
 }
 
@@ -85,13 +88,6 @@ impl Trash {
             pending = rest;
         }
         Ok(())
-    }
-
-    /// The present file at the path of `deleted`, if an editor saved it by deleting. Blocks.
-    fn saved_over(&self, deleted: &Version) -> Option<Uuid> {
-        let file = self.records.find(&self.records.realm.local_view(), &deleted.path).ok()??;
-        let details = &file.record.details;
-        (deleted.dropped_us.abs_diff(details.modified_us) < SAVE_US_MAX).then_some(details.id)
     }
 
     /// Blocks.

@@ -12,6 +12,7 @@
 //!
 //! `docs/internals/capsules.md` explains the design.
 
+mod batch;
 mod carry;
 mod check;
 mod companions;
@@ -28,6 +29,7 @@ mod history;
 mod lineage;
 mod private_drops;
 mod release;
+mod saves;
 mod select;
 mod snapshots;
 mod undelete;

@@ -6,11 +6,12 @@ use prost::Message;
 
 /// Key prefixes whose frequent automatic writes count as housekeeping. Readings, transformed sizes, photo dates and
 /// extension progress have their own views, and the role record only duplicates earlier entries.
-const MEASURED: [&[u8]; 7] = [
+const MEASURED: [&[u8]; 8] = [
     b"/readings/",
     b"/readings-history/",
     b"/.althing/nodes/results/",
     b"/.althing/nodes/facts/",
+    b"/.althing/nodes/companion-heirs/",
     b"/.althing/nodes/role-joins",
     b"/.althing/nodes/extensions/",
     b"/.althing/nodes/mqtt/",

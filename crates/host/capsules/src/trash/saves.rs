@@ -1,0 +1,89 @@
+//! Some programs save a file by deleting it and storing it anew. No log entry has both versions, so only the times
+//! connect them. The new one inherits a photo's ties once it is dropped itself, or once the old one leaves the trash.
+//! Until then, they are read from the old one.
+
+use super::{Position, Trash, Version, entry::COPIES_SEARCHED_MAX};
+use crate::{Change, Found, maintenance::Place, moves::pass_on_ties, saves::SAVE_US_MAX};
+use althing_protocol::Result;
+use althing_realm::{Freshness, View};
+use std::sync::Arc;
+use uuid::Uuid;
+
+impl Version {
+    fn is_plain_deletion(&self) -> bool {
+        self.is_file() && self.fate.is_none() && self.replaced_by.is_none()
+    }
+}
+
+impl Trash {
+    /// The present file at the path of `deleted`, if an editor saved it by deleting. Blocks.
+    pub(super) fn saved_over(&self, deleted: &Version) -> Option<Uuid> {
+        let file = self.records.find(&self.records.realm.local_view(), &deleted.path).ok()??;
+        let details = &file.record.details;
+        (deleted.dropped_us.abs_diff(details.modified_us) < SAVE_US_MAX).then_some(details.id)
+    }
+
+    /// The present files that were saved by deleting the capsule `id`. Blocks.
+    pub(crate) fn saves_over(&self, id: Uuid) -> Vec<Uuid> {
+        let index = self.records.index();
+        let names = index.census.names(id).take(COPIES_SEARCHED_MAX);
+        let versions = Vec::from_iter(names.filter_map(|name| match name.place {
+            Place::Trash(position) => index.trash.at(position),
+            Place::Path | Place::Hold(_) => None,
+        }));
+        drop(index);
+        let deleted = versions.iter().filter(|version| version.is_plain_deletion());
+        deleted.filter_map(|version| self.saved_over(version)).collect()
+    }
+
+    /// The capsule that was deleted in order to save `next`. Blocks.
+    pub(super) fn deleted_for(&self, next: &Version) -> Option<Uuid> {
+        self.draft_before(next).filter(Version::is_plain_deletion).map(|version| version.id)
+    }
+
+    /// The UUIDs under which the ties of `file` are stored. Blocks.
+    pub(crate) fn ids_with_ties(&self, file: &Found) -> Vec<Uuid> {
+        let details = &file.record.details;
+        let present = Version { id: details.id, ..Version::present(file) };
+        details.ids().chain(self.deleted_for(&present)).collect()
+    }
+
+    /// Hands the ties of the versions that are `leaving` the trash to the files that were saved over them.
+    pub(super) async fn pass_on_ties_of(
+        self: &Arc<Self>,
+        mut leaving: Vec<Position>,
+    ) -> Result<()> {
+        while !leaving.is_empty() {
+            let batch =
+                self.records.inspect_with(self, Freshness::Linearizable, move |this, view| {
+                    let change = this.pass_on_some(view, &mut leaving)?;
+                    Ok((change, leaving))
+                });
+            let (change, rest) = batch.await?;
+            if !change.is_empty() {
+                self.records.commit(change).await?;
+            }
+            leaving = rest;
+        }
+        Ok(())
+    }
+
+    /// Fills one transaction, and removes the versions that it completes from `pending`. Blocks.
+    fn pass_on_some(&self, view: &View, pending: &mut Vec<Position>) -> Result<Change> {
+        let mut change = Change::default();
+        let keys = self.records.keyring.get(view)?;
+        while let Some(position) = pending.pop() {
+            let deleted = self.records.index().trash.at(position);
+            if let Some(deleted) = deleted.filter(Version::is_plain_deletion)
+                && let Some((heir, keys)) = self.saved_over(&deleted).zip(keys.as_ref())
+            {
+                pass_on_ties(&mut change, view, keys, [deleted.id], heir)?;
+            }
+            if change.is_full() {
+                pending.push(position);
+                break;
+            }
+        }
+        Ok(change)
+    }
+}

@@ -63,16 +63,6 @@ pub(crate) struct Health {
     pub(crate) hints: BTreeMap<u64, String>,
 }
 
-impl Health {
-    /// Omits the fields that the sender of `poll` would reject.
-    pub(super) fn fitted_to(self, poll: &Poll) -> Self {
-        match poll.takes_any_field {
-            true => self,
-            false => Self { has_gone_back: false, hints: BTreeMap::new(), ..self },
-        }
-    }
-}
-
 /// A health report, and the time of its arrival.
 #[derive(Clone, Debug)]
 pub(crate) struct HealthReport {

@@ -67,17 +67,6 @@ pub(crate) enum InLog {
     Voter = 2,
 }
 
-impl Live {
-    /// Omits the fields that the sender of `poll` would reject.
-    pub(super) fn fitted_to(mut self, poll: &Poll) -> Self {
-        for member in self.members.values_mut().filter(|_| !poll.takes_any_field) {
-            member.health = member.health.take().map(|health| health.fitted_to(poll));
-            (member.history, member.fork) = Default::default();
-        }
-        self
-    }
-}
-
 impl LiveMember {
     pub(super) fn silence(&self) -> Option<Duration> {
         self.heard_ms_ago.filter(|ms| *ms > SILENT_MS_MAX).map(Duration::from_millis)

@@ -17,6 +17,7 @@
 //!   address    this node's advertised address      reach      which members are reachable
 //!   elections  how often the leader has changed lately
 //!   history    compares the members' histories, and recognises a node that was started from an old copy
+//!   dialect    leaves out of a report what an older release would reject
 //!   hints      gossips addresses that are not yet in the state
 //!   search     finds members that do not respond at their advertised address
 //! ```
@@ -26,6 +27,7 @@ mod bulk;
 mod catch_up;
 mod clock;
 mod depart;
+mod dialect;
 mod directory;
 pub(crate) mod divergence;
 mod elections;

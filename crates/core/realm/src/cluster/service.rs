@@ -135,12 +135,16 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
         kind::SEED_PART => repair_source::part(core, &body).await,
         kind::HEALTH => {
             let poll: Poll = read("poll", &body)?;
-            core.cluster.links.hints.told_by(member(&core.cluster, &from)?, &poll.address);
-            Ok(core.health().fitted_to(&poll).encode_to_vec().into())
+            let member = member(&core.cluster, &from)?;
+            core.cluster.links.hints.told_by(member, &poll.address);
+            let dialect = core.cluster.dialect_of(member, &poll);
+            Ok(core.health().in_dialect(dialect).encode_to_vec().into())
         }
         kind::LIVE => {
+            let member = member(&core.cluster, &from)?;
+            let dialect = core.cluster.dialect_of(member, &read("poll", &body)?);
             let live = core.cluster.live_report(Some(core.health()))?;
-            Ok(live.fitted_to(&read("poll", &body)?).encode_to_vec().into())
+            Ok(live.in_dialect(dialect).encode_to_vec().into())
         }
         kind::TRANSFER => core.cluster.hand_over_for(&body).await,
         kind::MEMBERS => roster::answer_members(core, &body),

@@ -188,7 +188,8 @@ fn destroying_a_renamed_file_names_the_versions_that_remain() {
     house.put("/p/a", "first");
     house.put("/p/a", "second");
     house.says("file mv /p/a /p/b");
-    house.ends("file rm /p/b --for-good", 0, "althing file empty-trash /p/a");
+    house.ends("file rm /p/b --for-good", 0, "althing file versions /p/a");
+    house.ends("file versions /p/a", 0, "5 B");
     assert_eq!(trashed(&house, ""), ["/p/a"]);
     house.says("file empty-trash /p/a --yes");
     assert_eq!(freed_chunks(&house), 2);

@@ -217,7 +217,8 @@ pub(super) fn destroyed(done: &TrashStep) -> String {
     }
     for path in &done.earlier_paths {
         text += &format!(
-            "\nearlier versions remain under the older name {}; to destroy them too: althing file empty-trash {}",
+            "\nearlier versions remain under the older name {}, where other files may have been too; see: \
+             althing file versions {}",
             printable(path),
             printable(&shell_word(path))
         );

@@ -7,8 +7,8 @@ use crate::{
     recover::{Building, open_copy},
 };
 use althing_capsules::{Capsules, Change, Stranded, path::UNSALVAGED};
-use althing_protocol::{Result, is_prefix};
-use althing_realm::{Replayed, View, blocking, kv};
+use althing_protocol::{PublicKey, Result, is_prefix};
+use althing_realm::{GrantTable, Replayed, View, access::is_private, blocking, kv};
 use futures::future::BoxFuture;
 use std::{ops::ControlFlow, path::PathBuf};
 
@@ -49,6 +49,26 @@ impl Salvage {
             let (_copy, opening) = open_copy(&Config::load(&dir, &Overrides::default())?).await?;
             Ok(Self { replayed: blocking(|| opening.replay_all()).await?, dir, _copy })
         })
+    }
+
+    /// Whether the realm's grant `id` for `key` predates the split after entry `shared`, and this side has revoked it.
+    pub fn has_revoked(&self, id: u64, key: &PublicKey, shared: u64) -> bool {
+        GrantTable::index_of(id) <= shared
+            && self.replayed.grants.own_grants(key).all(|(own, _)| own != id)
+    }
+
+    /// Whether a token from the time `created_us` could be known to this side, but has no access there.
+    pub fn shuts_out(&self, token: &PublicKey, created_us: u64) -> bool {
+        created_us <= self.last_us() && !self.replayed.grants.names(token, self.last_us())
+    }
+
+    /// Whether `path` is private on this side.
+    pub fn is_private(&self, path: &str) -> bool {
+        is_private(&self.replayed.grants, path.as_bytes(), self.last_us())
+    }
+
+    fn last_us(&self) -> u64 {
+        self.replayed.view.applied().timestamp_us
     }
 
     /// Calls `take` for each file and key written after entry `shared`, except readings. Blocks.

@@ -10,7 +10,7 @@ use crate::{
 };
 use althing_harness::{Cluster, Machine, SHORT_LOG};
 use althing_testing::until;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::{array, fs};
 
 async fn voter_and_learner(settings: &[&str]) -> Cluster {
@@ -259,6 +259,39 @@ async fn salvage_does_not_expose_folders_that_were_private_on_the_other_side() {
     assert_eq!(machine.user.fails(&["kv", "get", "/diary/monday"]).1, "not-found");
     machine.user.says(&[&salvage[..], &["--private"]].concat());
     assert_eq!(says(&machine, "kv get /diary/monday"), "secret");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn salvage_names_what_the_other_side_had_revoked_or_hidden() {
+    let mut machine = crate::capsules::alone(&[]).await;
+    let [ann, photo, old] =
+        ["ann", "a.jpg", "old"].map(|name| machine.user.path(name).display().to_string());
+    says(&machine, &format!("token new ann --role household --out {ann}"));
+    says(&machine, "token new dora --role household");
+    says(&machine, "token new eve --grant sys/get");
+    says(&machine, "private add /home/ann ann");
+    fs::write(&photo, "photo").unwrap();
+    says(&machine, &format!("file put {photo} /photos/"));
+    let shared = machine.number("index").await;
+    take_cold_image(&mut machine).await;
+    says(&machine, "token revoke dora");
+    says(&machine, "token revoke eve");
+    says(&machine, &format!("--token-file {ann} file mv /photos/a.jpg /home/ann/"));
+    machine.terminate();
+    copy(&machine.data(), old.as_ref());
+    put_image_back(&machine);
+    machine.start().await;
+
+    let salvage = format!("salvage {old} --after {shared} --private --json");
+    let by_owner = machine.user.run(&Vec::from_iter(salvage.split(' ')));
+    let summary: Value = serde_json::from_str(&by_owner.out).unwrap();
+    let mut revoked: Vec<String> = serde_json::from_value(summary["revoked"].clone()).unwrap();
+    revoked.sort();
+    assert_eq!(revoked, ["dora", "eve"]);
+    assert!(summary["failures"].to_string().contains("its holder's token"), "{summary}");
+    let by_ann = says(&machine, &format!("--token-file {ann} {salvage}"));
+    let summary: Value = serde_json::from_str(&by_ann).unwrap();
+    assert_eq!(summary["open_copies"], json!(["/photos/a.jpg"]));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

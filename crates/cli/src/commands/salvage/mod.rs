@@ -1,5 +1,7 @@
 //! `althing salvage`.
 
+mod exposed;
+
 use super::{
     build::blocking,
     capsule::{select::stat, send_part},
@@ -80,6 +82,13 @@ struct Summary {
     unchanged: u64,
     /// Paths that could not be copied, each with the reason.
     failures: Vec<String>,
+    /// The private files that the realm has now.
+    #[serde(skip)]
+    private_files: Vec<String>,
+    /// Copies of the private photos that are open to others.
+    open_copies: Vec<String>,
+    /// The keys that have access here which they lacked on the other side.
+    revoked: Vec<String>,
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
@@ -97,7 +106,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let read = blocking(move || {
         salvage.each(after, |it| {
             found.blocking_send(it).map_or(ControlFlow::Break(()), ControlFlow::Continue)
-        })
+        })?;
+        Ok(salvage)
     });
     let copier = Copier { remote: &remote, args: &args, after };
     let copy = async {
@@ -114,14 +124,34 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         }
         stranded.close();
     };
-    tokio::join!(read, copy).0?;
+    let salvage = tokio::join!(read, copy).0?;
+    if let Err(error) = find_exposed(&remote, &salvage, &mut summary).await {
+        summary.failures.push(format!("what that side had revoked or hidden: {}", error.message));
+    }
     context.out.show(&summary, || shown(&summary))?;
     if is_whole_side && summary.failures.is_empty() && !args.dry_run {
-        let input = DeleteInput { key: Some(reminder), ..DeleteInput::default() };
-        // Only owners can clear the reminder. Otherwise it remains and explains how to dismiss it.
-        none_if(&[Kind::NotFound, Kind::Denied], remote.send(KV_DELETE, &input).await)?;
+        end_reminder(context, &remote, reminder).await?;
     }
     verdict(summary.failures.is_empty())
+}
+
+async fn find_exposed(remote: &Remote, other_side: &Salvage, summary: &mut Summary) -> Result<()> {
+    summary.revoked = exposed::revoked_keys(remote, other_side, summary.after).await?;
+    summary.open_copies = exposed::open_copies(remote, other_side, &summary.private_files).await?;
+    Ok(())
+}
+
+async fn end_reminder(context: &Context, remote: &Remote, key: String) -> Result<()> {
+    let input = DeleteInput { key: Some(key.clone()), ..DeleteInput::default() };
+    match remote.send(KV_DELETE, &input).await {
+        Err(error) if error.kind == Kind::Denied => {
+            context.out.note(&format!(
+                "everything is copied; an owner ends the reminder in `status` with: althing kv del {key}"
+            ));
+            Ok(())
+        }
+        deleted => none_if(&[Kind::NotFound], deleted).map(drop),
+    }
 }
 
 async fn last_writes(context: &Context, args: &Args) -> Outcome {
@@ -196,12 +226,27 @@ struct Copier<'a> {
 
 impl Copier<'_> {
     async fn copy(&self, stranded: Stranded, summary: &mut Summary) -> Result<()> {
+        if !stranded.is_private {
+            return self.store(stranded, summary).await;
+        }
         // The folder may be private only on the other side of the split.
-        if stranded.is_private && !self.args.private {
+        if !self.args.private {
             return Err(Error::denied(
                 "was private; add --private, with a token that may write there",
             ));
         }
+        let is_file = matches!(stranded.content, Ok(StrandedContent::File(_)));
+        let path = text(&stranded.path);
+        self.store(stranded, summary).await.map_err(|error| match error.kind {
+            // The node would suggest a grant that opens the folder to the caller.
+            Kind::Denied => Error::denied("is private; repeat the command with its holder's token"),
+            _ => error,
+        })?;
+        summary.private_files.extend(is_file.then_some(path));
+        Ok(())
+    }
+
+    async fn store(&self, stranded: Stranded, summary: &mut Summary) -> Result<()> {
         let content = stranded.content?;
         let mut path = stranded.path.clone();
         let revision = loop {
@@ -299,6 +344,14 @@ fn copies(Summary { dry_run, copied, conflicts, unchanged, .. }: &Summary, origi
 fn shown(summary: &Summary) -> String {
     copies(summary, &format!("written after entry {}", summary.after))
         + &paragraph("NOT copied, so keep the old directory", &summary.failures)
+        + &paragraph(
+            "That side had these photos in a private folder, but here they are open; hide them again",
+            &summary.open_copies,
+        )
+        + &paragraph(
+            "These have access that they lacked on that side; unless you gave it after the split, revoke it again",
+            &summary.revoked,
+        )
         + "\n\nDeletions, readings, grants, rules and the data of programs are not copied. What that side deleted or \
            moved may still be at its old path."
 }

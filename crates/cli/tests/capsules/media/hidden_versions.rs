@@ -5,6 +5,8 @@ use super::{
     timeline::ANN,
 };
 use althing_harness::words;
+use std::fs;
+use walkdir::WalkDir;
 
 #[test]
 fn earlier_versions_are_hidden_by_a_move_but_not_by_a_private_copy() {
@@ -149,4 +151,24 @@ fn hiding_a_copy_leaves_the_deleted_companions_of_the_original_and_names_it() {
     house.ends(&format!("{ANN} file mv /album /home/ann/"), 0, "open to others: /nas/a.jpg");
     house.says("file undelete /nas");
     assert_eq!(house.paths("/"), ["/nas/a.jpg", "/nas/a.xmp"]);
+}
+
+#[test]
+fn health_report_does_not_give_away_a_hidden_files_old_name() {
+    let house = household();
+    house.says("token new ben --role household --out ben.token");
+    for path in ["/nas/secret.jpg", "/nas/open.jpg"] {
+        house.put(path, format!("{path}, uncropped"));
+        house.put(path, format!("{path}, cropped"));
+    }
+    house.says(&format!("{ANN} file mv /nas/secret.jpg /home/ann/"));
+    let chunks = WalkDir::new(house.user.path("data/capsules/chunks")).into_iter().flatten();
+    for chunk in chunks.filter(|it| it.file_type().is_file()) {
+        fs::write(chunk.path(), "rot").unwrap();
+    }
+    house.ends("file verify", 1, "/nas/open.jpg");
+    let health = |token: &str| house.run(&format!("{token} file health")).out;
+    let of_ben = health("--token-file ben.token");
+    assert!(of_ben.contains("/nas/open.jpg") && !of_ben.contains("secret"), "{of_ben}");
+    assert!(health(ANN).contains("/home/ann/secret.jpg"));
 }

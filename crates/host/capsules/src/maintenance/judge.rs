@@ -6,7 +6,7 @@ use super::{
     fleet::spare,
     repair_backlog::{RepairBacklog, Sample},
 };
-use crate::{Layout, limits::PATHS_SHOWN_MAX, wire::Question};
+use crate::{Layout, limits::PATHS_SHOWN_MAX, records::Index, wire::Question};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
 use futures::FutureExt;
@@ -40,8 +40,9 @@ impl Maintenance {
         let backlogs =
             self.store.ask_each(self.store.members(), Question::Standing { index }, own).await;
         blocking_with(self, move |this| {
-            let census = &this.records.index().census;
-            let mut health = health(census, &backlogs);
+            let catalog = this.records.index();
+            let census = &catalog.census;
+            let mut health = health(&catalog, &backlogs);
             health.is_settled &= !was_moving && census.row_changes == row_changes;
             health.bytes_per_second_max = this.pace.bytes_per_second;
             let dependent = leaving.map_or(0, |member| dependent(census, &backlogs, member));
@@ -100,7 +101,8 @@ pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) ->
     }
 }
 
-fn health(census: &Census, backlogs: &Backlogs) -> Health {
+fn health(catalog: &Index, backlogs: &Backlogs) -> Health {
+    let census = &catalog.census;
     let answered = || backlogs.values().flatten();
     let sum = |field: fn(&RepairBacklog) -> u64| answered().map(field).sum::<u64>();
     let most = |field: fn(&RepairBacklog) -> u64| answered().map(field).max().unwrap_or(0);
@@ -111,9 +113,9 @@ fn health(census: &Census, backlogs: &Backlogs) -> Health {
     let mut health = Health {
         capsules: census.count(|_| true),
         bytes: census.bytes,
-        degraded: verdicts.affected(State::Degraded),
-        being_repaired: verdicts.affected(State::BeingRepaired),
-        lost: verdicts.affected(State::Lost),
+        degraded: verdicts.affected(catalog, State::Degraded),
+        being_repaired: verdicts.affected(catalog, State::BeingRepaired),
+        lost: verdicts.affected(catalog, State::Lost),
         moving: most(|it| it.moving),
         waiting: census.count(|shape| shape.is_waiting),
         to_check: most(|it| it.to_check),
@@ -123,7 +125,7 @@ fn health(census: &Census, backlogs: &Backlogs) -> Health {
         left_bytes: sum(|it| it.left_bytes),
         seconds_left: seconds.and_then(|all| all.into_iter().max()),
         members: backlogs.iter().map(|(id, it)| member(&census.fleet, *id, it)).collect(),
-        warnings: warnings(census),
+        warnings: warnings(catalog),
         ..Health::default()
     };
     let worst_first = [
@@ -200,7 +202,7 @@ impl<'a> Verdicts<'a> {
         self.by_members.get(&id).copied().or_else(|| self.of_shape(id))
     }
 
-    fn affected(&self, state: State) -> Affected {
+    fn affected(&self, catalog: &Index, state: State) -> Affected {
         let shaped = self.census.count(|shape| self.by_shape[shape] == state);
         let worse =
             self.by_members.keys().filter(|id| self.of_shape(**id) == Some(state)).count() as u64;
@@ -213,17 +215,14 @@ impl<'a> Verdicts<'a> {
         let others = self.census.shapes().filter(is_shaped).map(|(id, _)| id);
         let others = others.take((shaped - worse) as usize);
         let mut paths: Vec<_> =
-            named().chain(others).take(PATHS_SHOWN_MAX).map(|id| path(self.census, id)).collect();
+            named().chain(others).take(PATHS_SHOWN_MAX).map(|id| catalog.last_path(id)).collect();
         paths.sort_unstable();
         Affected { count: count.min(self.census.count(|_| true)), paths }
     }
 }
 
-fn path(census: &Census, id: Uuid) -> String {
-    census.names(id).next().map(|name| name.path.to_string()).unwrap_or_default()
-}
-
-fn warnings(census: &Census) -> Vec<Warning> {
+fn warnings(catalog: &Index) -> Vec<Warning> {
+    let census = &catalog.census;
     let mut counts = BTreeMap::new();
     for (shape, tally) in &census.tally {
         if let Some(fault) = &shape.fault {
@@ -234,7 +233,7 @@ fn warnings(census: &Census) -> Vec<Warning> {
     counts.sort_by_key(|(_, count)| Reverse(*count));
     let shown = counts.into_iter().take(WARNINGS_MAX).map(|(fault, count)| {
         let example = census.shapes().find(|(_, shape)| shape.fault.as_ref() == Some(fault));
-        let path = example.map(|(id, _)| path(census, id)).unwrap_or_default();
+        let path = example.map(|(id, _)| catalog.last_path(id)).unwrap_or_default();
         Warning { program: fault.program.clone(), warning: fault.warning.clone(), count, path }
     });
     shown.collect()

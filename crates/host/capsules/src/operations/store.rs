@@ -109,6 +109,8 @@ async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result
 }
 
 async fn health(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Health> {
+    // The trash learns only now which old versions belong to a file that was just hidden.
+    let _ = timeout(REPORT_WAIT, capsules.trash.catch_up(Freshness::Local)).await;
     let mut health = capsules.health(context.read).await?;
     hide_paths(&context, &mut health);
     Ok(health)

@@ -27,6 +27,8 @@ use std::{
 };
 use uuid::Uuid;
 
+/// One capsule may have thousands of copies.
+const NAMES_SEARCHED_MAX: usize = 256;
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 
 pub(crate) type Path = Arc<str>;
@@ -160,6 +162,19 @@ impl Index {
     /// Whether the capsule is referenced by a path, a hold or the trash.
     pub(crate) fn knows(&self, id: Uuid) -> bool {
         self.census.names(id).next().is_some()
+    }
+
+    /// A path by which to name the capsule. For a version of a hidden file, it is the private path, so that the
+    /// access check on that path covers it.
+    pub(crate) fn last_path(&self, id: Uuid) -> String {
+        let names = || self.census.names(id).take(NAMES_SEARCHED_MAX);
+        let present = names().find(|name| !matches!(name.place, Place::Trash(_)));
+        let Some(name) = present.or_else(|| names().next()) else { return String::new() };
+        let version = match name.place {
+            Place::Trash(position) => self.trash.at(position),
+            Place::Path | Place::Hold(_) => None,
+        };
+        version.and_then(Version::hidden_at).unwrap_or_else(|| name.path.to_string())
     }
 
     /// Whether the capsule exists only in the trash and is not retained by versioning or a snapshot.

@@ -2,12 +2,11 @@
 
 mod catalog;
 
-pub(crate) use catalog::Path;
+pub(crate) use catalog::{Index, Path};
 
 use crate::{Change, Found, Rule, keys::Keyring, mount, record::Record, tasks::Tasks};
 use althing_protocol::{Error, Result, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, Realm, View, blocking_with, kv};
-use catalog::Index;
 use parking_lot::{Mutex, MutexGuard};
 use std::sync::Arc;
 

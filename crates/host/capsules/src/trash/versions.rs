@@ -103,6 +103,14 @@ impl Version {
         !self.is_marker && file_of(&self.path) == &*self.path
     }
 
+    /// The private path to which the file has gone.
+    pub(crate) fn hidden_at(self) -> Option<String> {
+        match self.fate? {
+            Fate::MovedTo(path) => Some(path),
+            Fate::Overwritten => None,
+        }
+    }
+
     /// Whether this was the current version at log index `index`.
     pub(super) fn lived_at(&self, index: u64) -> bool {
         // Files in mounts have revision 0 and are excluded, since datasets have their own snapshots.

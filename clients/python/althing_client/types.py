@@ -1123,6 +1123,8 @@ class Copies(TypedDict):
 
     complete: bool
     """False if a limit was reached, or if the caller may not list `/`."""
+    namesakes: list[str]
+    """Up to 1,000 files with similar names that may show the same shots, but would not be hidden with them."""
     paths: list[str]
     """Up to 1,000 files with the same content, and folders with Synology's previews, that the caller may list."""
 

@@ -3303,6 +3303,8 @@ export interface components {
         Copies: {
             /** @description False if a limit was reached, or if the caller may not list `/`. */
             complete: boolean;
+            /** @description Up to 1,000 files with similar names that may show the same shots, but would not be hidden with them. */
+            namesakes: string[];
             /** @description Up to 1,000 files with the same content, and folders with Synology's previews, that the caller may list. */
             paths: string[];
         };

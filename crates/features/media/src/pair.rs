@@ -76,6 +76,28 @@ pub(crate) fn belongs_to_shot(photo: &MediaFile, other: &MediaFile) -> bool {
     }
 }
 
+/// Whether `other` may show the same shot as `photo`, but would not be hidden with it. An editor may have changed its
+/// time, or a program its name.
+pub(crate) fn may_be_same_shot(photo: &MediaFile, other: &MediaFile) -> bool {
+    let Some((one, two)) = stem(&photo.path).zip(stem(&other.path)) else { return false };
+    let is_similar = |two: &str| one.to_lowercase() == two.to_lowercase();
+    if !is_similar(two) && !is_similar(without_number(two)) {
+        return false;
+    }
+    if !may_follow(&photo.path, &other.path) {
+        let times = photo.evidence.taken.zip(other.evidence.taken);
+        return photo.kind == other.kind && times.is_some_and(|(one, two)| coincide(one, two));
+    }
+    // Hiding reads pending files first.
+    one != two || !(photo.is_pending || other.is_pending || belongs_to_shot(photo, other))
+}
+
+/// Strips the ` (2)` that a file gets if its name is taken.
+pub(crate) fn without_number(stem: &str) -> &str {
+    let split = stem.strip_suffix(')').and_then(|it| it.rsplit_once(" ("));
+    split.filter(|(_, number)| number.parse::<u32>().is_ok()).map_or(stem, |(name, _)| name)
+}
+
 fn is_pair(picture: &Evidence, video: &Evidence) -> bool {
     if let (Some(one), Some(other)) = (&picture.content_id, &video.content_id) {
         return one == other;

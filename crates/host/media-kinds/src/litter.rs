@@ -1,5 +1,9 @@
 //! Recognises the files that file managers and editors create for their own use.
 
+const EXIFTOOL_BACKUP: &str = "_original";
+/// What programs and people append to a file's name for another version of it.
+const VERSION_SUFFIXES: [&str; 5] = [EXIFTOOL_BACKUP, "_exiftool_tmp", "~", ".bak", ".orig"];
+
 /// A file that a program keeps beside a person's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Litter {
@@ -72,13 +76,24 @@ pub fn is_backup_of(path: &str, document: &str) -> bool {
         .strip_suffix(".tmp")
         .is_some_and(|stem| stem.starts_with("~wrl") || stem.contains("~rf") || is_hex_id(stem));
     let is_from_macos = is_safe_save(&name) || is_safe_save(split(folder).1);
-    (is_from_windows || is_from_macos || path == editor_backup(document))
+    let is_from_exiftool = path.strip_suffix(EXIFTOOL_BACKUP) == Some(document);
+    (is_from_windows || is_from_macos || is_from_exiftool || path == editor_backup(document))
         && is_beside(path, document)
 }
 
 /// The path to which text editors move `document` before they write it anew.
 pub fn editor_backup(document: &str) -> String {
     format!("{document}~")
+}
+
+/// The paths at which backups and drafts of `document` may lie.
+pub fn version_paths(document: &str) -> [String; VERSION_SUFFIXES.len()] {
+    VERSION_SUFFIXES.map(|suffix| format!("{document}{suffix}"))
+}
+
+/// Splits one of the [`version_paths`] into its document and its suffix.
+pub fn split_version(path: &str) -> Option<(&str, &str)> {
+    VERSION_SUFFIXES.into_iter().find_map(|suffix| Some((path.strip_suffix(suffix)?, suffix)))
 }
 
 /// Whether `document` is a person's file, and `path` is in its folder or in a safe-save folder there.
@@ -127,6 +142,7 @@ mod tests {
         for path in ["/d/~WRL0001.tmp", "/d/0C4F77E1.tmp", "/d/a~", "/d/a.sb-0c4f77e1-Qx3bTa/a"] {
             assert!(is_backup_of(path, "/d/a") && is_draft_of(path, "/d/a"), "{path}");
         }
+        assert!(is_backup_of("/d/a.dng_original", "/d/a.dng"));
         assert!(is_draft_of("/d/a.tmp", "/d/a") && !is_backup_of("/d/a.tmp", "/d/a"));
         assert!(is_draft_of("/d/sedAbC123", "/d/a") && !is_draft_of("/d/sediments", "/d/a"));
         for path in ["/d/b~", "/d/a.bak", "/d/a.part", "/e/a.tmp", "/d/a.sb-old", "/d/20260101"] {

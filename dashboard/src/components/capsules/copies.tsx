@@ -8,38 +8,47 @@ const NAMED_MAX = 5;
 
 export interface Copies {
   paths: string[];
+  /** Files with similar names, which may show the same shots. */
+  namesakes: string[];
   isComplete: boolean;
 }
 
 /** Names the copies that a deletion or a move leaves in place. `copies` is null during the search. */
 export function OtherCopies({ copies }: { copies: Copies | null }) {
   if (copies === null) return <p class="copies soft">Looking for other copies…</p>;
-  const { paths, isComplete } = copies;
-  if (paths.length === 0 && isComplete) return null;
+  const { paths, namesakes, isComplete } = copies;
+  if (paths.length === 0 && namesakes.length === 0 && isComplete) return null;
   return (
     <div class="copies">
-      {paths.length > 0 && (
-        <>
-          <p class="attention">
-            {count(
-              paths.length,
-              "other copy stays where it is",
-              "other copies stay where they are",
-            )}
-            :
-          </p>
-          <ul class="named">
-            {paths.slice(0, NAMED_MAX).map((path) => (
-              <li key={path}>
-                <a href={to.capsule(path)}>{plain(path)}</a>
-              </li>
-            ))}
-            {paths.length > NAMED_MAX && <li>and {number(paths.length - NAMED_MAX)} more</li>}
-          </ul>
-        </>
-      )}
+      <Staying
+        paths={paths}
+        one="other copy stays where it is"
+        many="other copies stay where they are"
+      />
+      <Staying
+        paths={namesakes}
+        one="file with a similar name stays where it is"
+        many="files with similar names stay where they are"
+      />
       {!isComplete && <p class="soft">Not all folders could be searched for copies.</p>}
     </div>
+  );
+}
+
+function Staying({ paths, one, many }: { paths: string[]; one: string; many: string }) {
+  if (paths.length === 0) return null;
+  return (
+    <>
+      <p class="attention">{count(paths.length, one, many)}:</p>
+      <ul class="named">
+        {paths.slice(0, NAMED_MAX).map((path) => (
+          <li key={path}>
+            <a href={to.capsule(path)}>{plain(path)}</a>
+          </li>
+        ))}
+        {paths.length > NAMED_MAX && <li>and {number(paths.length - NAMED_MAX)} more</li>}
+      </ul>
+    </>
   );
 }
 
@@ -47,13 +56,18 @@ export function OtherCopies({ copies }: { copies: Copies | null }) {
 export async function copiesOf(files: { path: string }[]): Promise<Copies> {
   const chosen = files.filter(isMedia).map(({ path }) => path);
   const copies = new Set<string>();
+  const namesakes = new Set<string>();
   let isComplete = true;
   for (let at = 0; at < chosen.length; at += PAGE_ITEMS) {
     const paths = chosen.slice(at, at + PAGE_ITEMS);
     const found = await call("query:media.copies.v1", { paths }).catch(() => null);
     for (const path of found?.paths ?? []) copies.add(path);
+    for (const path of found?.namesakes ?? []) namesakes.add(path);
     isComplete &&= found?.complete === true;
   }
-  for (const path of chosen) copies.delete(path);
-  return { paths: [...copies], isComplete };
+  for (const path of chosen) {
+    copies.delete(path);
+    namesakes.delete(path);
+  }
+  return { paths: [...copies], namesakes: [...namesakes], isComplete };
 }

@@ -9,9 +9,10 @@ use althing_capsules::{
     },
     limits::PAGE_ITEMS_MAX,
 };
+use althing_ingest::camera_folders;
 use althing_media::api::{CopiesInput, MEDIA_COPIES};
 use althing_node::api::realm::{ACCESS_KEY, KeyInput};
-use althing_operations::text::shell_word;
+use althing_operations::{Freshness, text::shell_word};
 use althing_protocol::{PublicKey, RequiredGrant, SYS, is_prefix};
 use std::collections::BTreeSet;
 
@@ -50,8 +51,11 @@ pub(crate) async fn of_hiding(remote: &Remote, from: &str) -> Vec<String> {
     let mut notes = Vec::from_iter(has_others.then(|| trash_note(from)));
     notes.extend(snapshot_note(remote, from).await);
     let files = first_files(remote, from).await;
-    let is_uploaded = files.iter().any(|file| file.metadata.contains_key("mtime"));
-    notes.extend(is_uploaded.then(|| source_note(from)));
+    let cameras = camera_folders(&remote.client, Freshness::Local).await.unwrap_or_default();
+    let may_return = files.iter().any(|file| {
+        file.metadata.contains_key("mtime") && !cameras.iter().any(|it| it.contains(&file.path))
+    });
+    notes.extend(may_return.then(|| source_note(from)));
     notes.extend(copy_notes(remote, from, files.into_iter().map(|it| it.path).collect()).await);
     notes
 }
@@ -71,17 +75,23 @@ async fn first_files(remote: &Remote, path: &str) -> Vec<Capsule> {
 async fn copy_notes(remote: &Remote, from: &str, mut paths: Vec<String>) -> Vec<String> {
     paths.retain(|path| !path.ends_with('/'));
     let photo = if paths == [from] { "the photo" } else { "one of its photos" };
+    let Ok(found) = remote.send(MEDIA_COPIES, &CopiesInput { paths }).await else {
+        return Vec::new();
+    };
     let own = own(remote).await;
-    let found = remote.send(MEDIA_COPIES, &CopiesInput { paths }).await;
     // The folders are those of previews, which move with the photo.
-    let copies = found.into_iter().flat_map(|found| found.paths);
-    let mut shared = copies.filter(|path| {
+    let is_open = |path: &String| {
         !path.ends_with('/') && !has(from, path) && !own.iter().any(|folder| has(folder, path))
-    });
+    };
     let note =
-        |path: String| format!("a copy of {photo} stays open to others: {}", printable(&path));
-    let mut notes = Vec::from_iter(shared.by_ref().take(COPIES_NAMED_MAX).map(note));
-    notes.extend(shared.next().map(|_| "further copies stay open too".to_owned()));
+        |what: &str, path: String| format!("{what} stays open to others: {}", printable(&path));
+    let copies = found.paths.into_iter().filter(is_open);
+    let namesakes = found.namesakes.into_iter().filter(is_open);
+    let mut all = copies
+        .map(|path| note(&format!("a copy of {photo}"), path))
+        .chain(namesakes.map(|path| note(&format!("a file that is named like {photo}"), path)));
+    let mut notes = Vec::from_iter(all.by_ref().take(COPIES_NAMED_MAX));
+    notes.extend(all.next().map(|_| "further copies stay open too".to_owned()));
     notes
 }
 

@@ -3,7 +3,7 @@
 use super::{
     HEIC, PHOTO,
     hiding::{household, put_all},
-    timeline::{ANN, HEIC_TAKEN, clip},
+    timeline::{ANN, HEIC_TAKEN, clip, timeline},
 };
 use althing_harness::House;
 use serde_json::json;
@@ -210,6 +210,50 @@ fn edited_raw_file_is_hidden_with_its_photo() {
             assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/{name}.dng")), edited);
         }
     }
+}
+
+#[test]
+fn raw_file_is_hidden_although_an_edit_changed_its_time() {
+    let house = household();
+    house.put("/roll/a.heic", HEIC);
+    house.put("/roll/a.dng", HEIC);
+    timeline(&house, ANN, "/");
+    house.says("file mv /roll/a.dng /raws/");
+    house.put("/raws/a.dng", PHOTO);
+    forget_old_versions(&house);
+    house.says(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
+    assert_eq!(house.paths("/"), [""; 0]);
+}
+
+#[test]
+fn backups_that_an_editor_left_are_hidden_too() {
+    let house = household();
+    house.put("/roll/a.heic", HEIC);
+    house.put("/roll/a.dng", HEIC);
+    house.says("file mv /roll/a.dng /raws/");
+    for path in ["/raws/a.dng", "/roll/a.heic"] {
+        house.says(&format!("file mv {path} {path}_original"));
+        house.put(path, [HEIC, b"edited"].concat());
+    }
+    house.put("/raws/a.dng_exiftool_tmp", "half");
+    house.says(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
+    assert_eq!(house.paths("/"), [""; 0]);
+    assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/a.dng_original")), HEIC);
+}
+
+#[test]
+fn hiding_names_the_namesakes_that_stay() {
+    let house = household();
+    let staying = ["A.dng", "a (2).dng", "a (2).heic", "a.nef"];
+    for name in ["a.heic", "a.dng", "A.dng", "a (2).dng", "a (2).heic", "ab.dng"] {
+        house.put(&format!("/roll/{name}"), [HEIC, name.as_bytes()].concat());
+    }
+    house.put("/roll/a.nef", PHOTO);
+    house.put("/roll/a (3).heic", PHOTO);
+    timeline(&house, ANN, "/");
+    let ran = house.run(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
+    let named = ran.err.lines().filter_map(|line| line.split_once("open to others: /roll/"));
+    assert_eq!(Vec::from_iter(named.map(|(_, name)| name)), staying, "{ran:?}");
 }
 
 #[test]

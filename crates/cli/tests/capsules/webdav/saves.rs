@@ -114,6 +114,21 @@ fn a_saved_document_keeps_its_entry_its_link_and_its_history() {
 }
 
 #[test]
+fn a_sidecar_that_exiftool_has_saved_is_still_hidden_with_its_photo() {
+    let (house, ann) = house_with_ann();
+    house.says("private add /home/ann ann");
+    for name in ["a.jpg", "a.png", "a.xmp"] {
+        house.put(&format!("/d/{name}"), name);
+    }
+    house.says("file mv /d/a.jpg /d/b.jpg");
+    let steps = "MOVE /d/a.xmp /d/a.xmp_original; PUT /d/a.xmp; DELETE /d/a.xmp_original; \
+                 MOVE /d/a.xmp /d/c.xmp";
+    replay(&ann, steps, "edited");
+    house.says("--token-file ann.token file mv /d/b.jpg /home/ann/");
+    assert_eq!(house.paths("/d/"), ["/d/a.png"]);
+}
+
+#[test]
 fn another_persons_edit_keeps_a_link_but_their_copy_ends_it() {
     let (house, _) = house_with_ann();
     let ben = Device::of(&house.user, "ben");

@@ -6,13 +6,18 @@ use althing_capsules::{
     moves::{FormerCompanion, Route},
     need,
 };
+use althing_media_kinds::litter::split_version;
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 
 /// Returns the move that puts `file` next to its photo, under the photo's new name.
 pub(super) fn route(photo: &Route, file: FormerCompanion) -> Route {
     let earlier = Route { from: file.photo_then, to: photo.to.clone() };
-    Route { to: destination(&earlier, &file.path_then), from: file.path }
+    let mut to = destination(&earlier, &file.path_then);
+    if let Some((_, suffix)) = split_version(&file.path).filter(|(_, it)| !to.ends_with(it)) {
+        to += suffix;
+    }
+    Route { to, from: file.path }
 }
 
 /// Returns the moves of the raw twins and Live Photo videos among `files`.
@@ -24,6 +29,10 @@ pub(super) async fn parts(
 ) -> Result<Vec<Route>> {
     let mut parts = Vec::new();
     for file in files.into_iter().filter(FormerCompanion::is_namesake) {
+        if file.is_part {
+            parts.push(route(photo, file));
+            continue;
+        }
         let paths = vec![photo.from.clone(), file.path.clone()];
         if let Err(error) = dates::read_now(media, &paths).await {
             // A client that has copied both files is moving them one by one.

@@ -122,7 +122,7 @@ async fn routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<R
     let paths = namesakes(media, context, &photo.from).await?;
     read_evidence(media, context, &photo.from, &paths).await?;
     let mut separated = media.capsules.former_companions(context, photo).await?;
-    separated.retain(|file| !paths.contains(&file.path));
+    separated.retain(|file| file.is_part || !paths.contains(&file.path));
     let mut parts = Vec::new();
     for from in other_parts(&photo.from, &describe(media, context, paths).await?) {
         parts.push(Route { to: destination(photo, &from), from });
@@ -188,15 +188,21 @@ async fn own_routes(media: &Media, context: &Context, photo: &Route) -> Result<V
 async fn ties(media: &Media, context: &Context, path: &str) -> Result<Vec<Tie>> {
     let mut ties = Vec::new();
     let mut companions = Vec::from_iter(named_after(media, context, path).await?);
-    for namesake in namesakes(media, context, path).await? {
+    let paths = namesakes(media, context, path).await?;
+    let files = match paths.len() {
+        0 | 1 => Vec::new(),
+        _ => describe(media, context, paths.clone()).await?,
+    };
+    for namesake in paths {
         if pair::may_follow(path, &namesake) {
             companions.push(namesake.clone());
         }
         if pair::may_follow(&namesake, path) {
-            ties.push(Tie { photo: namesake, companions: vec![path.to_owned()] });
+            let parts = other_parts(&namesake, &files);
+            ties.push(Tie { photo: namesake, companions: vec![path.to_owned()], parts });
         }
     }
-    ties.push(Tie { photo: path.to_owned(), companions });
+    ties.push(Tie { photo: path.to_owned(), companions, parts: other_parts(path, &files) });
     Ok(ties)
 }
 

@@ -2,7 +2,7 @@
 
 use crate::{MediaKind, XMP_SUFFIXES, dates::xmp_paths, pair, takeout};
 use althing_capsules::moves::Route;
-use althing_media_kinds::is_clutter;
+use althing_media_kinds::{is_clutter, litter::version_paths};
 
 /// What QNAP's previews and macOS's attribute files have before the photo's name.
 const NAME_PREFIXES: [&str; 7] = [
@@ -57,6 +57,7 @@ pub(super) fn attribute_file(file: &str) -> String {
 pub(super) fn fixed_paths(file: &str) -> Vec<String> {
     let mut paths = [system_paths(file), describing_paths(file)].concat();
     paths.extend(processed_path(file));
+    paths.extend(version_paths(file));
     paths
 }
 

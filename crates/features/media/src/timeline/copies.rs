@@ -4,14 +4,17 @@ use super::{
     cache,
     index::{Scope, first_at},
 };
-use crate::{Media, companions::preview_folder};
+use crate::{Media, companions::preview_folder, media_file::MediaFile, pair};
 use althing_capsules::{FilePath, FolderPath, limits::PAGE_ITEMS_MAX, need};
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::access::{ReadCheck, Visible};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::HashSet, sync::Arc};
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+};
 
 /// The pictures and videos to find copies of.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -26,6 +29,8 @@ pub struct CopiesInput {
 pub struct Copies {
     /// Up to 1,000 files with the same content, and folders with Synology's previews, that the caller may list.
     pub paths: Visible<String>,
+    /// Up to 1,000 files with similar names that may show the same shots, but would not be hidden with them.
+    pub namesakes: Visible<String>,
     /// False if a limit was reached, or if the caller may not list `/`.
     pub complete: bool,
 }
@@ -50,15 +55,31 @@ pub(crate) async fn find(
         let (originals, others): (Vec<_>, Vec<_>) =
             index.files().partition(|file| asked.contains(&*file.path));
         let contents: HashSet<_> = originals.iter().map(|file| file.content).collect();
-        let copies = others.iter().filter(|file| contents.contains(&file.content));
-        found.extend(copies.map(|file| file.path.to_string()));
+        let (copies, others): (Vec<_>, Vec<_>) =
+            others.into_iter().partition(|file| contents.contains(&file.content));
+        found.extend(copies.iter().map(|file| file.path.to_string()));
         let covers_all = index.is_complete() && &*index.scope.folder == "/";
         let complete = covers_all && found.len() <= PAGE_ITEMS_MAX;
         found.truncate(PAGE_ITEMS_MAX);
         let check = ReadCheck::of_list(capsules.realm(), &context, "/")?;
-        Ok(Copies { paths: check.filter(found, String::clone), complete })
+        let namesakes = check.filter(namesakes(&originals, &others), String::clone);
+        Ok(Copies { paths: check.filter(found, String::clone), namesakes, complete })
     });
     copies.await
+}
+
+fn namesakes(originals: &[&Arc<MediaFile>], others: &[&Arc<MediaFile>]) -> Vec<String> {
+    let name =
+        |file: &MediaFile| Some(pair::without_number(pair::stem(&file.path)?).to_lowercase());
+    let mut by_name = HashMap::<_, Vec<_>>::new();
+    for photo in originals {
+        by_name.entry(name(photo)).or_default().push(photo);
+    }
+    let similar = others.iter().filter(|other| {
+        let mut photos = by_name.get(&name(other)).into_iter().flatten();
+        photos.any(|photo| pair::may_be_same_shot(photo, other))
+    });
+    similar.take(PAGE_ITEMS_MAX).map(|file| file.path.to_string()).collect()
 }
 
 /// Returns the outermost folder around `path` that the caller may list, or else `/`.

@@ -8,7 +8,7 @@ use crate::{
     path,
     record::Record,
 };
-use althing_media_kinds::MediaKind;
+use althing_media_kinds::{MediaKind, litter};
 use althing_operations::Context;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View};
@@ -26,6 +26,8 @@ pub struct FormerCompanion {
     pub path_then: String,
     /// Its present path.
     pub path: String,
+    /// Whether it was known to be the photo's raw twin or video.
+    pub is_part: bool,
 }
 
 impl FormerCompanion {
@@ -33,6 +35,11 @@ impl FormerCompanion {
     pub fn is_namesake(&self) -> bool {
         MediaKind::of_name(&self.path_then).is_some()
             && split_extension(&self.path_then).0 == split_extension(&self.photo_then).0
+    }
+
+    /// For a file that may be of another shot, so that the earlier evidence does not count.
+    fn unproven(self) -> Self {
+        Self { is_part: false, ..self }
     }
 }
 
@@ -92,32 +99,39 @@ impl Capsules {
         finder: &dyn CompanionFinder,
         photo: &Found,
     ) -> Result<Vec<FormerCompanion>> {
-        let notes = Note::all_of(view, &photo.keys, self.trash.ids_with_ties(photo))?;
+        let mut versions = self.trash.ids_with_ties(photo);
+        // An editor may have renamed the photo, and then saved it under its old name.
+        for path in litter::version_paths(&photo.path) {
+            versions.extend(self.find(view, &path)?.map(|backup| backup.record.details.id));
+        }
+        let notes = Note::all_of(view, &photo.keys, versions)?;
         let ids = photo_ids(&photo.record, &notes);
         let mut copies = Vec::from_iter(ids.into_iter().flat_map(|id| self.files_with(id)));
         copies.retain(|copy| *copy != photo.path);
         let mut found = Vec::new();
         for note in notes {
             for file in &note.companions {
-                found.extend(self.trace_companion(view, finder, &note.photo.path, file)?);
+                found.extend(self.trace_companion(view, finder, photo, &note.photo.path, file)?);
             }
         }
         found.retain(|file| !copies.iter().any(|copy| finder.is_named_after(copy, &file.path)));
         Ok(found)
     }
 
-    /// Finds all that has become of `file`, which was noted beside the path `photo`. Blocks.
+    /// Finds all that has become of `file`, which was noted while `photo` had the path `photo_then`. Blocks.
     fn trace_companion(
         &self,
         view: &View,
         finder: &dyn CompanionFinder,
-        photo: &str,
+        photo: &Found,
+        photo_then: &str,
         file: &NotedFile,
     ) -> Result<Vec<FormerCompanion>> {
         let at = |path| FormerCompanion {
-            photo_then: photo.to_owned(),
+            photo_then: photo_then.to_owned(),
             path_then: file.path.clone(),
             path,
+            is_part: file.is_part,
         };
         let unchanged = self.files_with(file.id);
         // Any others are copies that somebody wanted.
@@ -125,17 +139,27 @@ impl Capsules {
             return Ok(vec![at(file.path.clone())]);
         }
         let mut changed = self.later_versions(view, file.id)?;
-        // It may have been stored anew long after its deletion.
-        if unchanged.is_empty() && changed.is_empty() && self.find(view, photo)?.is_none() {
-            changed.insert(file.path.clone());
+        let backups = unchanged.iter().chain(&changed).filter_map(|it| litter::split_version(it));
+        changed.extend(Vec::from_iter(backups.map(|(document, _)| document.to_owned())));
+        if unchanged.is_empty() && changed.is_empty() {
+            // It may have been stored anew long after its deletion, unless another photo has taken the name.
+            let is_back =
+                self.find(view, &file.path)?.is_some() && self.find(view, photo_then)?.is_none();
+            return Ok(Vec::from_iter(is_back.then(|| at(file.path.clone()).unproven())));
         }
         let mut found = Vec::from_iter(unchanged.into_iter().map(at));
         for path in changed {
             let Some(version) = self.find(view, &path)? else { continue };
-            let is_only_rewritten = version.record.details.ids().any(|id| id == file.id);
             let companion = at(path);
-            if is_only_rewritten || !self.has_own_photo(view, finder, &companion)? {
+            let other_photo = match named_photo(finder, &companion) {
+                Some(path) if path != photo.path => self.find(view, &path)?,
+                _ => None,
+            };
+            // New content that is named after another photo is probably that one's.
+            if other_photo.is_none() || version.record.details.ids().any(|id| id == file.id) {
                 found.push(companion);
+            } else if companion.is_namesake() {
+                found.push(companion.unproven());
             }
         }
         Ok(found)
@@ -150,27 +174,23 @@ impl Capsules {
         Ok(heirs.into_iter().flat_map(|id| self.files_with(id)).collect())
     }
 
-    /// Whether a sidecar or preview is named after a present photo. Its new content then describes that one. Blocks.
-    fn has_own_photo(
-        &self,
-        view: &View,
-        finder: &dyn CompanionFinder,
-        file: &FormerCompanion,
-    ) -> Result<bool> {
-        let photo = match finder.photo_of(&file.path) {
-            _ if file.is_namesake() => return Ok(false),
-            Some(stem) if stem.ends_with('.') => stem + split_extension(&file.photo_then).1,
-            Some(photo) => photo,
-            None if finder.is_named_after(&file.photo_then, &file.path) => file.photo_then.clone(),
-            None => return Ok(false),
-        };
-        Ok(self.find(view, &photo)?.is_some())
-    }
-
     /// Returns the paths of the ordinary files that have the UUID `id`.
     fn files_with(&self, id: Uuid) -> Vec<String> {
         let paths = self.records.index().paths_of(id);
         paths.iter().filter(|it| !path::is_reserved(it)).map(|it| it.to_string()).collect()
+    }
+}
+
+/// Returns the path of the photo that `file` is named after now, if that has the same extension as its former one.
+fn named_photo(finder: &dyn CompanionFinder, file: &FormerCompanion) -> Option<String> {
+    let (_, extension) = split_extension(&file.photo_then);
+    match finder.photo_of(&file.path) {
+        _ if file.is_namesake() => Some(format!("{}.{extension}", split_extension(&file.path).0)),
+        Some(stem) if stem.ends_with('.') => Some(stem + extension),
+        Some(photo) => Some(photo),
+        None => {
+            finder.is_named_after(&file.photo_then, &file.path).then(|| file.photo_then.clone())
+        }
     }
 }
 

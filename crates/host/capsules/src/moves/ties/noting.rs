@@ -25,6 +25,8 @@ pub struct Tie {
     pub photo: String,
     /// The paths of the other files.
     pub companions: Vec<String>,
+    /// Those among them that are known to be its raw twin or its video.
+    pub parts: Vec<String>,
 }
 
 /// Notes that must be stored before the copy or move that they were made for.
@@ -89,7 +91,7 @@ impl Capsules {
         &self,
         view: &View,
         finder: &dyn CompanionFinder,
-        Tie { photo, companions }: Tie,
+        Tie { photo, companions, parts }: Tie,
         source: &Found,
         new_id: Uuid,
     ) -> Result<Vec<Change>> {
@@ -99,7 +101,8 @@ impl Capsules {
             let id = id_at(&path)?;
             let rewritten = (path == source.path && id != Some(new_id)).then_some(new_id);
             let ids = id.into_iter().chain(rewritten);
-            files.extend(ids.map(|id| NotedFile { path: path.clone(), id }));
+            let is_part = parts.contains(&path);
+            files.extend(ids.map(|id| NotedFile { path: path.clone(), id, is_part }));
         }
         let (id, new_id) = if photo == source.path {
             files.extend(self.deleted_companions(view, finder, &photo)?);
@@ -108,7 +111,7 @@ impl Capsules {
             let Some(id) = id_at(&photo)? else { return Ok(Vec::new()) };
             (id, id)
         };
-        let photo = NotedFile { path: photo, id };
+        let photo = NotedFile::new(photo, id);
         let note = |files: &[NotedFile]| Note { photo: photo.clone(), companions: files.to_vec() };
         let notes = files.chunks(NOTE_COMPANIONS_MAX).map(note);
         let links = files.iter().map(|file| stored::link(view, file.id, file.id));
@@ -135,6 +138,6 @@ impl Capsules {
                 && version.position.index > arrival
                 && finder.is_named_after(photo, &version.path)
         });
-        Ok(versions.iter().map(|it| NotedFile { path: it.path.to_string(), id: it.id }).collect())
+        Ok(versions.iter().map(|it| NotedFile::new(it.path.to_string(), it.id)).collect())
     }
 }

@@ -29,6 +29,15 @@ pub(super) struct Note {
 pub(super) struct NotedFile {
     pub(super) path: String,
     pub(super) id: Uuid,
+    /// Whether it was known to be the photo's raw twin or video. An edit may destroy that evidence.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_part: bool,
+}
+
+impl NotedFile {
+    pub(super) fn new(path: String, id: Uuid) -> Self {
+        Self { path, id, is_part: false }
+    }
 }
 
 impl Note {

@@ -97,6 +97,7 @@ export function viewing(family: Family): void {
     await tile(page, "IMG_0001.JPG").tap();
     await press(page, "Delete");
     await page.getByText("Deleted IMG_0001.JPG.").waitFor();
+    await page.getByRole("link", { name: "/counter/IMG_0001.MOV" }).waitFor();
     assert.deepEqual(await family.tree("/counter/"), ["/counter/IMG_0001.MOV"]);
   });
 

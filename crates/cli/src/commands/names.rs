@@ -1,7 +1,6 @@
 //! Maps keys to names, using the user's keystore and the node's list of tokens and machines.
 
 use crate::prelude::*;
-use althing_context::titles;
 use althing_node::{
     api::{NAME_LIST, realm::GRANT_LIST},
     outputs::node::Named,
@@ -58,13 +57,7 @@ impl Names {
         if digits.len() == 64 && digits.bytes().all(|b| b.is_ascii_hexdigit()) {
             return digits.parse();
         }
-        // A token that was created as `Ann` has the name `ann`.
-        let is_exact = self.0.iter().any(|named| named.name == wanted);
-        let id = titles::id_of(wanted);
-        let mut found = self.0.iter().filter(|named| match is_exact {
-            true => named.name == wanted,
-            false => named.is == "token" && named.name == id,
-        });
+        let mut found = self.0.iter().filter(|named| named.name == wanted);
         let first = found.next().ok_or_else(|| {
             Error::not_found(format!(
                 "key {wanted:?}: is not in your keystore, and the node knows no token or machine \
@@ -140,7 +133,6 @@ mod tests {
         let key = |n: u8| Ok(format!("{n:02x}").repeat(32));
         let taken = |name: &str| names.key(name).map(|key| key.to_string());
         assert_eq!((taken("camera"), taken("attic")), (key(1), key(5)));
-        assert_eq!(taken("Camera"), key(2));
         assert_eq!(taken(&"09".repeat(32)), key(9));
         assert_eq!(taken(&format!("key:{}", "09".repeat(32))), key(9));
         let twice = names.key("phone").unwrap_err();

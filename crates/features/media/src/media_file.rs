@@ -40,7 +40,7 @@ impl MediaFile {
     /// Returns `None` if the file is not a picture or video. Blocks.
     pub(crate) fn of(view: &View, context: &Context, found: &Found) -> Result<Option<Self>> {
         let Some(item) = MediaItem::of(view, context, found)? else { return Ok(None) };
-        let capture = Dates::get(view, found)?.unwrap_or_default().capture;
+        let dates = Dates::get(view, found)?.unwrap_or_default();
         // Empty files are failed transfers of different photos, not copies of one.
         let content = if item.capsule.size == 0 { &item.capsule.path } else { &found.version() };
         Ok(Some(Self {
@@ -59,9 +59,10 @@ impl MediaFile {
             },
             is_pending: item.pending,
             evidence: Evidence {
-                content_id: capture.content_id,
-                taken: capture.taken,
-                duration_ms: capture.duration_ms,
+                is_read: dates.is_current(),
+                content_id: dates.capture.content_id,
+                taken: dates.capture.taken,
+                duration_ms: dates.capture.duration_ms,
             },
         }))
     }

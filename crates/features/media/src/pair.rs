@@ -17,6 +17,8 @@ const ZONE_SECONDS_MAX: i64 = 14 * 3_600;
 /// What the camera wrote into a file. Corrections and guesses are no evidence.
 #[derive(Debug, Default)]
 pub(crate) struct Evidence {
+    /// False until the present parser has read the file.
+    pub(crate) is_read: bool,
     pub(crate) content_id: Option<String>,
     pub(crate) taken: Option<Moment>,
     pub(crate) duration_ms: Option<u64>,
@@ -76,8 +78,7 @@ pub(crate) fn belongs_to_shot(photo: &MediaFile, other: &MediaFile) -> bool {
     }
 }
 
-/// Whether `other` may show the same shot as `photo`, but would not be hidden with it. An editor may have changed its
-/// time, or a program its name.
+/// Whether `other` may show the same shot as `photo`, although its name or its kind keeps it from being hidden along.
 pub(crate) fn may_be_same_shot(photo: &MediaFile, other: &MediaFile) -> bool {
     let Some((one, two)) = stem(&photo.path).zip(stem(&other.path)) else { return false };
     let is_similar = |two: &str| one.to_lowercase() == two.to_lowercase();
@@ -88,8 +89,7 @@ pub(crate) fn may_be_same_shot(photo: &MediaFile, other: &MediaFile) -> bool {
         let times = photo.evidence.taken.zip(other.evidence.taken);
         return photo.kind == other.kind && times.is_some_and(|(one, two)| coincide(one, two));
     }
-    // Hiding reads pending files first.
-    one != two || !(photo.is_pending || other.is_pending || belongs_to_shot(photo, other))
+    one != two
 }
 
 /// Strips the ` (2)` that a file gets if its name is taken.
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     fn shot(taken: &str, duration_ms: Option<u64>) -> Evidence {
-        Evidence { content_id: None, taken: taken.parse().ok(), duration_ms }
+        Evidence { is_read: true, content_id: None, taken: taken.parse().ok(), duration_ms }
     }
 
     #[test]

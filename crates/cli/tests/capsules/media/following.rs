@@ -2,10 +2,10 @@
 
 use super::{
     HEIC, PHOTO,
-    hiding::{household, put_all},
+    hiding::{household, put_all, with_ann},
     timeline::{ANN, HEIC_TAKEN, clip, timeline},
 };
-use althing_harness::House;
+use althing_harness::{House, User};
 use serde_json::json;
 
 #[test]
@@ -226,6 +226,51 @@ fn raw_file_is_hidden_although_an_edit_changed_its_time() {
 }
 
 #[test]
+fn edit_before_the_first_reading_does_not_leave_a_raw_file_behind() {
+    let mut house = with_ann(House::of(User::new(), &["--set", "ai.run_models=false"]));
+    for (name, raw) in [("a", HEIC), ("b", HEIC), ("other", PHOTO)] {
+        house.put(&format!("/roll/{name}.heic"), HEIC);
+        house.put(&format!("/roll/{name}.dng"), raw);
+        house.says(&format!("file mv /roll/{name}.dng /raws/"));
+    }
+    house.put("/raws/a.dng", PHOTO);
+    house.put("/roll/b.heic", PHOTO);
+    forget_old_versions(&house);
+    house.down();
+    house.up(&["--set", "ai.run_models=true"]);
+    for name in ["a", "b", "other"] {
+        house.says(&format!("{ANN} file mv /roll/{name}.heic /home/ann/"));
+    }
+    assert_eq!(house.paths("/"), ["/raws/other.dng"]);
+}
+
+/// Runs a move as Ann, and returns the files that it names as staying.
+fn named_by(house: &House, paths: &str) -> Vec<String> {
+    let ran = house.run(&format!("{ANN} file mv {paths}"));
+    assert_eq!(ran.code, 0, "{ran:?}");
+    let notes = ran.err.lines().filter_map(|line| line.split_once("open to others: "));
+    notes.map(|(_, path)| path.to_owned()).collect()
+}
+
+#[test]
+fn hiding_names_a_former_namesake_that_stays_but_none_that_follows_or_is_private() {
+    let house = household();
+    house.says("private add /home/owner local");
+    for (name, content) in [("a.heic", HEIC), ("a.dng", HEIC), ("a.nef", PHOTO), ("a.cr2", PHOTO)] {
+        house.put(&format!("/roll/{name}"), [content, name.as_bytes()].concat());
+    }
+    timeline(&house, ANN, "/");
+    house.says("file mv /roll/a.dng /raws/b.dng");
+    house.says("file mv /roll/a.nef /raws/c.nef");
+    house.says("file mv /roll/a.cr2 /home/owner/");
+    for path in ["/raws/b.dng", "/raws/c.nef"] {
+        house.put(path, [PHOTO, path.as_bytes()].concat());
+    }
+    assert_eq!(named_by(&house, "/roll/a.heic /home/ann/"), ["/raws/c.nef"]);
+    assert_eq!(house.paths("/raws/"), ["/raws/c.nef"]);
+}
+
+#[test]
 fn backups_that_an_editor_left_are_hidden_too() {
     let house = household();
     house.put("/roll/a.heic", HEIC);
@@ -251,9 +296,8 @@ fn hiding_names_the_namesakes_that_stay() {
     house.put("/roll/a.nef", PHOTO);
     house.put("/roll/a (3).heic", PHOTO);
     timeline(&house, ANN, "/");
-    let ran = house.run(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
-    let named = ran.err.lines().filter_map(|line| line.split_once("open to others: /roll/"));
-    assert_eq!(Vec::from_iter(named.map(|(_, name)| name)), staying, "{ran:?}");
+    let named = named_by(&house, "/roll/a.heic /home/ann/");
+    assert_eq!(named, staying.map(|name| format!("/roll/{name}")));
 }
 
 #[test]

@@ -154,7 +154,7 @@ fn hiding_a_copy_leaves_the_deleted_companions_of_the_original_and_names_it() {
 }
 
 #[test]
-fn health_report_does_not_give_away_a_hidden_files_old_name() {
+fn health_and_verify_do_not_give_away_a_hidden_files_old_name() {
     let house = household();
     house.says("token new ben --role household --out ben.token");
     for path in ["/nas/secret.jpg", "/nas/open.jpg"] {
@@ -166,7 +166,12 @@ fn health_report_does_not_give_away_a_hidden_files_old_name() {
     for chunk in chunks.filter(|it| it.file_type().is_file()) {
         fs::write(chunk.path(), "rot").unwrap();
     }
-    house.ends("file verify", 1, "/nas/open.jpg");
+    house.says("grant ben sys/verify");
+    let verified = house.run("--token-file ben.token file verify");
+    assert_eq!(verified.code, 1);
+    let verified = verified.out + &verified.err;
+    assert!(verified.contains("/nas/open.jpg") && !verified.contains("secret"), "{verified}");
+    house.ends("file verify", 1, "/home/ann/secret.jpg");
     let health = |token: &str| house.run(&format!("{token} file health")).out;
     let of_ben = health("--token-file ben.token");
     assert!(of_ben.contains("/nas/open.jpg") && !of_ben.contains("secret"), "{of_ben}");

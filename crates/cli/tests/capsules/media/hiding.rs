@@ -11,7 +11,7 @@ pub(super) fn household() -> House {
     with_ann(House::new())
 }
 
-fn with_ann(house: House) -> House {
+pub(super) fn with_ann(house: House) -> House {
     house.says("token new ann --role household --out ann.token");
     house.says("private add /home/ann ann");
     house

@@ -20,15 +20,15 @@ pub(super) fn route(photo: &Route, file: FormerCompanion) -> Route {
     Route { to, from: file.path }
 }
 
-/// Returns the moves of the raw twins and Live Photo videos among `files`.
+/// Returns the moves of the raw twins and Live Photo videos among the photo's former `namesakes`.
 pub(super) async fn parts(
     media: &Media,
     context: &Context,
     photo: &Route,
-    files: Vec<FormerCompanion>,
+    namesakes: Vec<FormerCompanion>,
 ) -> Result<Vec<Route>> {
     let mut parts = Vec::new();
-    for file in files.into_iter().filter(FormerCompanion::is_namesake) {
+    for file in namesakes {
         if file.is_part {
             parts.push(route(photo, file));
             continue;

@@ -3,15 +3,17 @@
 
 mod former;
 mod names;
+mod staying;
 
 pub use names::CompanionNames;
 pub(crate) use names::preview_folder;
+pub(crate) use staying::unproven_namesakes;
 
 use crate::{Media, MediaKind, dates, media_file::MediaFile, pair};
 use althing_capsules::{
     Change, FilePath,
     limits::PAGE_ITEMS_MAX,
-    moves::{CompanionFinder, Route, Tie},
+    moves::{CompanionFinder, FormerCompanion, Kinship, Route, Tie},
     need,
 };
 use althing_operations::Context;
@@ -24,7 +26,10 @@ use futures::{FutureExt, future::BoxFuture};
 use names::{describing_paths, destination};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
 
 /// The pictures and videos to find companion files for.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -121,14 +126,16 @@ impl CompanionFinder for Media {
 async fn routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<Route>> {
     let paths = namesakes(media, context, &photo.from).await?;
     read_evidence(media, context, &photo.from, &paths).await?;
-    let mut separated = media.capsules.former_companions(context, photo).await?;
+    let noted = media.capsules.former_companions(context, photo).await?;
+    let (mut separated, sidecars): (Vec<_>, _) =
+        noted.into_iter().partition(FormerCompanion::is_namesake);
     separated.retain(|file| file.is_part || !paths.contains(&file.path));
     let mut parts = Vec::new();
     for from in other_parts(&photo.from, &describe(media, context, paths).await?) {
         parts.push(Route { to: destination(photo, &from), from });
     }
     parts.extend(former::parts(media, context, photo, separated).await?);
-    routes_of_shot(media, context, photo, parts).await
+    routes_of_shot(media, context, photo, sidecars, parts).await
 }
 
 async fn routes_outside(
@@ -137,13 +144,14 @@ async fn routes_outside(
     photo: &Route,
     folder: &str,
 ) -> Result<Vec<Route>> {
-    let mut separated = media.capsules.former_companions(context, photo).await?;
-    separated.retain(|file| !file.path.starts_with(folder));
-    if separated.is_empty() {
+    let mut noted = media.capsules.former_companions(context, photo).await?;
+    noted.retain(|file| !file.path.starts_with(folder));
+    if noted.is_empty() {
         return Ok(Vec::new());
     }
+    let (separated, sidecars) = noted.into_iter().partition(FormerCompanion::is_namesake);
     let parts = former::parts(media, context, photo, separated).await?;
-    let mut routes = routes_of_shot(media, context, photo, parts).await?;
+    let mut routes = routes_of_shot(media, context, photo, sidecars, parts).await?;
     routes.retain(|route| !route.from.starts_with(folder));
     Ok(routes)
 }
@@ -153,20 +161,22 @@ async fn routes_of_shot(
     media: &Media,
     context: &Context,
     photo: &Route,
+    former_sidecars: Vec<FormerCompanion>,
     parts: Vec<Route>,
 ) -> Result<Vec<Route>> {
     let mut routes = parts.clone();
     // Those with the present name come first, so that a former one gets the number if both want the same path.
-    let mut former_routes = Vec::new();
     for part in [photo].into_iter().chain(&parts) {
         for from in named_after(media, context, &part.from).await? {
             routes.push(Route { to: destination(part, &from), from });
         }
-        let separated = media.capsules.former_companions(context, part).await?;
-        let sidecars = separated.into_iter().filter(|file| !file.is_namesake());
-        former_routes.extend(sidecars.map(|file| former::route(part, file)));
     }
-    routes.extend(former_routes);
+    routes.extend(former_sidecars.into_iter().map(|file| former::route(photo, file)));
+    for part in &parts {
+        let noted = media.capsules.former_companions(context, part).await?;
+        let sidecars = noted.into_iter().filter(|file| !file.is_namesake());
+        routes.extend(sidecars.map(|file| former::route(part, file)));
+    }
     let mut seen = BTreeSet::from([photo.from.clone()]);
     routes.retain(|route| seen.insert(route.from.clone()));
     Ok(routes)
@@ -198,12 +208,23 @@ async fn ties(media: &Media, context: &Context, path: &str) -> Result<Vec<Tie>> 
             companions.push(namesake.clone());
         }
         if pair::may_follow(&namesake, path) {
-            let parts = other_parts(&namesake, &files);
+            let parts = kinships(&namesake, &files);
             ties.push(Tie { photo: namesake, companions: vec![path.to_owned()], parts });
         }
     }
-    ties.push(Tie { photo: path.to_owned(), companions, parts: other_parts(path, &files) });
+    ties.push(Tie { photo: path.to_owned(), companions, parts: kinships(path, &files) });
     Ok(ties)
+}
+
+/// Returns the `namesakes` that are or may be parts of the shot at `path`. An ordinary move waits for no decoder.
+fn kinships(path: &str, namesakes: &[Arc<MediaFile>]) -> HashMap<String, Kinship> {
+    let is_unread = namesakes.iter().any(|file| &*file.path == path && !file.evidence.is_read);
+    let unchecked = namesakes
+        .iter()
+        .filter(|file| (is_unread || !file.evidence.is_read) && pair::may_follow(path, &file.path))
+        .map(|file| (file.path.to_string(), Kinship::Unchecked));
+    let proven = other_parts(path, namesakes).into_iter().map(|part| (part, Kinship::Proven));
+    unchecked.chain(proven).collect()
 }
 
 /// Returns the paths of the existing previews and sidecars that are named after `file`.

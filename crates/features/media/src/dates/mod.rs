@@ -62,7 +62,7 @@ impl Dates {
         Ok(found.fact(view, fact)?.and_then(|value| records::decode(&value).ok()))
     }
 
-    fn is_current(&self) -> bool {
+    pub(crate) fn is_current(&self) -> bool {
         self.parser >= Some(PARSER_VERSION)
     }
 }

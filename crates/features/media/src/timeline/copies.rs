@@ -4,7 +4,12 @@ use super::{
     cache,
     index::{Scope, first_at},
 };
-use crate::{Media, companions::preview_folder, media_file::MediaFile, pair};
+use crate::{
+    Media,
+    companions::{preview_folder, unproven_namesakes},
+    media_file::MediaFile,
+    pair,
+};
 use althing_capsules::{FilePath, FolderPath, limits::PAGE_ITEMS_MAX, need};
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
@@ -12,7 +17,7 @@ use althing_realm::access::{ReadCheck, Visible};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::{HashMap, HashSet},
+    collections::{BTreeSet, HashMap, HashSet},
     sync::Arc,
 };
 
@@ -41,7 +46,7 @@ pub(crate) async fn find(
     input: CopiesInput,
 ) -> Result<Copies> {
     within("number of paths", input.paths.len(), 1..=PAGE_ITEMS_MAX)?;
-    let mut asked = HashSet::new();
+    let mut asked = BTreeSet::new();
     let mut found = Vec::new();
     for path in &input.paths {
         let path = FilePath::parse(path)?;
@@ -49,6 +54,7 @@ pub(crate) async fn find(
         found.extend(synology_previews(&media, &context, &path).await?);
         asked.insert(String::from(path));
     }
+    let mut namesakes = unproven_namesakes(&media, &context, &asked).await?;
     let folder = widest_folder(&context, &FilePath::parse(&input.paths[0])?);
     let index = cache::current(&media, &context, Scope { folder, is_recursive: true }).await?;
     let copies = media.capsules.inspect(context.read, move |capsules, _| {
@@ -62,13 +68,14 @@ pub(crate) async fn find(
         let complete = covers_all && found.len() <= PAGE_ITEMS_MAX;
         found.truncate(PAGE_ITEMS_MAX);
         let check = ReadCheck::of_list(capsules.realm(), &context, "/")?;
-        let namesakes = check.filter(namesakes(&originals, &others), String::clone);
+        namesakes.extend(similarly_named(&originals, &others));
+        let namesakes = check.filter(namesakes.into_iter().take(PAGE_ITEMS_MAX), String::clone);
         Ok(Copies { paths: check.filter(found, String::clone), namesakes, complete })
     });
     copies.await
 }
 
-fn namesakes(originals: &[&Arc<MediaFile>], others: &[&Arc<MediaFile>]) -> Vec<String> {
+fn similarly_named(originals: &[&Arc<MediaFile>], others: &[&Arc<MediaFile>]) -> Vec<String> {
     let name =
         |file: &MediaFile| Some(pair::without_number(pair::stem(&file.path)?).to_lowercase());
     let mut by_name = HashMap::<_, Vec<_>>::new();

@@ -36,5 +36,5 @@ pub(crate) use hiding::HidingState;
 pub use hiding::{Accompanied, FileMove};
 pub use route::Route;
 pub use step::{MoveFailure, MoveInput, MoveStep};
-pub use ties::{FormerCompanion, Tie};
+pub use ties::{FormerCompanion, Kinship, Tie};
 pub(crate) use ties::{NotedIds, TieNotes, pass_on_ties, prune_heirs};

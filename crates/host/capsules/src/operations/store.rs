@@ -109,19 +109,24 @@ async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result
 }
 
 async fn health(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Health> {
-    // The trash learns only now which old versions belong to a file that was just hidden.
-    let _ = timeout(REPORT_WAIT, capsules.trash.catch_up(Freshness::Local)).await;
+    let has_names = may_name_files(&capsules, &context, context.read).await;
     let mut health = capsules.health(context.read).await?;
-    hide_paths(&context, &mut health);
+    hide_paths(&mut health, |path| has_names && may(&context, "get", path));
     Ok(health)
 }
 
-/// Removes paths that the caller may not read.
-fn hide_paths(context: &Context, health: &mut Health) {
+/// Whether a report may have paths at all. Until the trash has caught up, the old versions of a file that was just
+/// hidden go by their old name, which only readers of the log may learn.
+async fn may_name_files(capsules: &Capsules, context: &Context, read: Freshness) -> bool {
+    let caught_up = timeout(REPORT_WAIT, capsules.trash.catch_up(read)).await;
+    matches!(caught_up, Ok(Ok(()))) || may(context, "log_read", "")
+}
+
+fn hide_paths(health: &mut Health, is_shown: impl Fn(&str) -> bool) {
     for affected in [&mut health.degraded, &mut health.being_repaired, &mut health.lost] {
-        affected.paths.retain(|path| may(context, "get", path));
+        affected.paths.retain(|path| is_shown(path));
     }
-    for warning in health.warnings.iter_mut().filter(|it| !may(context, "get", &it.path)) {
+    for warning in health.warnings.iter_mut().filter(|it| !is_shown(&it.path)) {
         warning.path.clear();
     }
 }
@@ -138,9 +143,10 @@ async fn drain(capsules: Arc<Capsules>, context: Context, input: DrainInput) -> 
     capsules.keyring.check_is_member()?;
     let member = input.member.unwrap_or_else(|| capsules.realm.me());
     capsules.records.mark_leaving(member).await?;
+    let has_names = may_name_files(&capsules, &context, Freshness::Linearizable).await;
     let mut drained =
         capsules.maintenance.survey_members(Freshness::Linearizable, Some(member)).await?;
-    hide_paths(&context, &mut drained.health);
+    hide_paths(&mut drained.health, |path| has_names && may(&context, "get", path));
     Ok(drained)
 }
 
@@ -159,6 +165,7 @@ async fn verify(
     input: VerifyInput,
 ) -> Result<Answers<Checked>> {
     let prefix = path::prefix(&input.prefix)?;
+    let has_names = may_name_files(&capsules, &context, Freshness::Linearizable).await;
     let own = capsules.maintenance.repair.verify(&prefix, None).boxed();
     let question = Question::Verify { prefix: prefix.clone() };
     let mut answers = ask_all(&capsules, question, Duration::MAX, own).await?;
@@ -170,7 +177,7 @@ async fn verify(
             || may(&context, "log_read", "")
     };
     for checked in answers.members.iter_mut().filter_map(|member| member.answer.as_mut()) {
-        checked.damaged_paths.retain(is_known);
+        checked.damaged_paths.retain(|path| has_names && is_known(path));
     }
     Ok(answers)
 }

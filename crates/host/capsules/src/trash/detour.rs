@@ -6,7 +6,7 @@
 use super::{Fate, Position, Trash, file_of, record};
 use crate::{Change, keys::Keys, maintenance::Place, record::Record};
 use althing_protocol::Result;
-use althing_realm::{Freshness, Realm, View, access::is_private, blocking_with};
+use althing_realm::{Realm, View, access::is_private, blocking_with};
 use std::{cmp::Reverse, collections::HashSet, sync::Arc};
 use uuid::Uuid;
 
@@ -43,20 +43,8 @@ impl Trash {
     pub(crate) async fn keep_hidden(self: &Arc<Self>, leaving: Vec<Position>) -> Result<()> {
         self.pass_on_ties_of(leaving.clone()).await?;
         self.bridge(leaving.iter().copied().collect()).await?;
-        let mut pending = blocking_with(self, move |this| this.hidings(leaving)).await?;
-        while !pending.is_empty() {
-            let batch =
-                self.records.inspect_with(self, Freshness::Linearizable, move |this, view| {
-                    let change = this.hide_some(view, &mut pending)?;
-                    Ok((change, pending))
-                });
-            let (change, rest) = batch.await?;
-            if !change.is_empty() {
-                self.records.commit(change).await?;
-            }
-            pending = rest;
-        }
-        Ok(())
+        let hidings = blocking_with(self, move |this| this.hidings(leaving)).await?;
+        self.commit_in_steps(hidings, Self::hide_some).await
     }
 
     /// The last private path of each file among `positions`. Blocks.

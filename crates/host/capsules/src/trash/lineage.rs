@@ -3,7 +3,7 @@
 use super::{Fate, Position, Trash, Version, record};
 use crate::{Change, keys::Keys};
 use althing_protocol::Result;
-use althing_realm::{Freshness, View, blocking_with};
+use althing_realm::{View, blocking_with};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -67,27 +67,21 @@ impl Trash {
 
     /// Links the versions before those `leaving` the trash to the ones after them.
     pub(super) async fn bridge(self: &Arc<Self>, leaving: BTreeSet<Position>) -> Result<()> {
-        let mut pending = blocking_with(self, move |this| Ok(this.heirs_without(&leaving))).await?;
-        while !pending.is_empty() {
-            let batch =
-                self.records.inspect_with(self, Freshness::Linearizable, move |this, view| {
-                    let mut change = Change::default();
-                    let keys = this.records.keyring.get(view)?;
-                    while !change.is_full()
-                        && let Some((position, heir)) = pending.pop_last()
-                    {
-                        let Some(keys) = &keys else { continue };
-                        change = link(change, view, keys, position, heir)?;
-                    }
-                    Ok((change, pending))
-                });
-            let (change, rest) = batch.await?;
-            if !change.is_empty() {
-                self.records.commit(change).await?;
-            }
-            pending = rest;
+        let heirs = blocking_with(self, move |this| Ok(this.heirs_without(&leaving))).await?;
+        self.commit_in_steps(Vec::from_iter(heirs), Self::link_some).await
+    }
+
+    /// Fills one transaction, and removes the links that it has from `pending`. Blocks.
+    fn link_some(&self, view: &View, pending: &mut Vec<(Position, Uuid)>) -> Result<Change> {
+        let mut change = Change::default();
+        let keys = self.records.keyring.get(view)?;
+        while !change.is_full()
+            && let Some((position, heir)) = pending.pop()
+        {
+            let Some(keys) = &keys else { continue };
+            change = link(change, view, keys, position, heir)?;
         }
-        Ok(())
+        Ok(change)
     }
 
     /// Blocks.

@@ -60,7 +60,7 @@ use crate::{
     store::Ledger,
 };
 use althing_protocol::Result;
-use althing_realm::{View, kv};
+use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt, sync::Arc};
 use uuid::Uuid;
@@ -84,6 +84,27 @@ pub(crate) struct Trash {
 impl Trash {
     pub(crate) fn new(records: Arc<Records>, ledger: Ledger) -> Self {
         Self { records, ledger, filling: Default::default(), removing: Default::default() }
+    }
+
+    /// Works off `pending`, one transaction at a time. `step` builds each from a fresh state, and removes what it covers.
+    async fn commit_in_steps<T: Send + 'static>(
+        self: &Arc<Self>,
+        mut pending: Vec<T>,
+        step: fn(&Self, &View, &mut Vec<T>) -> Result<Change>,
+    ) -> Result<()> {
+        while !pending.is_empty() {
+            let batch =
+                self.records.inspect_with(self, Freshness::Linearizable, move |this, view| {
+                    let change = step(this, view, &mut pending)?;
+                    Ok((change, pending))
+                });
+            let (change, rest) = batch.await?;
+            if !change.is_empty() {
+                self.records.commit(change).await?;
+            }
+            pending = rest;
+        }
+        Ok(())
     }
 }
 

@@ -5,7 +5,7 @@
 use super::{Position, Trash, Version, entry::COPIES_SEARCHED_MAX};
 use crate::{Change, Found, maintenance::Place, moves::pass_on_ties, saves::SAVE_US_MAX};
 use althing_protocol::Result;
-use althing_realm::{Freshness, View};
+use althing_realm::View;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -49,23 +49,8 @@ impl Trash {
     }
 
     /// Hands the ties of the versions that are `leaving` the trash to the files that were saved over them.
-    pub(super) async fn pass_on_ties_of(
-        self: &Arc<Self>,
-        mut leaving: Vec<Position>,
-    ) -> Result<()> {
-        while !leaving.is_empty() {
-            let batch =
-                self.records.inspect_with(self, Freshness::Linearizable, move |this, view| {
-                    let change = this.pass_on_some(view, &mut leaving)?;
-                    Ok((change, leaving))
-                });
-            let (change, rest) = batch.await?;
-            if !change.is_empty() {
-                self.records.commit(change).await?;
-            }
-            leaving = rest;
-        }
-        Ok(())
+    pub(super) async fn pass_on_ties_of(self: &Arc<Self>, leaving: Vec<Position>) -> Result<()> {
+        self.commit_in_steps(leaving, Self::pass_on_some).await
     }
 
     /// Fills one transaction, and removes the versions that it completes from `pending`. Blocks.

@@ -53,15 +53,17 @@ impl Repair {
         let mut outcome = Ok(());
         for id in ids {
             let Some(known) = Known::read(&self.records, vec![id]).await?.pop() else { continue };
-            let is_here = known.layout.members.contains(&self.records.realm.me());
-            let Some((path, _)) = known.records.first().filter(|_| is_here) else { continue };
+            if known.records.is_empty() || !known.layout.members.contains(&self.records.realm.me())
+            {
+                continue;
+            }
             // A capsule that cannot be repaired now does not block the others.
             match self.verify_one(&known, &mut pass).await {
                 Ok(lost) => {
                     self.records.index().census.set_damaged(id, lost);
                     pass.checked.damaged += u64::from(lost.is_some());
                     if lost.is_some() && pass.checked.damaged_paths.len() < PATHS_SHOWN_MAX {
-                        pass.checked.damaged_paths.push(path.to_string());
+                        pass.checked.damaged_paths.push(self.records.index().last_path(id));
                     }
                 }
                 Err(error) => {

@@ -1,6 +1,6 @@
 //! Finds the noted companions of a photo, after any moves and edits of either.
 
-use super::stored::{self, Note, NotedFile};
+use super::stored::{self, Kinship, Note, NotedFile};
 use crate::{
     Capsules, Found,
     keys::Keys,
@@ -26,7 +26,7 @@ pub struct FormerCompanion {
     pub path_then: String,
     /// Its present path.
     pub path: String,
-    /// Whether it was known to be the photo's raw twin or video.
+    /// Whether it counts as the photo's raw twin or video, whatever the two files say today.
     pub is_part: bool,
 }
 
@@ -75,21 +75,25 @@ impl Capsules {
         context: &Context,
         route: &Route,
     ) -> Result<Vec<FormerCompanion>> {
-        let Some(finder) = self.hiding.finder() else { return Ok(Vec::new()) };
-        // An edit hands its ties on only as the old version enters the trash.
-        self.trash.catch_up(Freshness::Local).await?;
-        let Some(photo) = self.records.fetch(Freshness::Local, &route.from).await? else {
-            return Ok(Vec::new());
-        };
-        let noted = self
-            .inspect(Freshness::Local, move |this, view| this.find_noted(view, &*finder, &photo));
         let mut companions = Vec::new();
-        for file in noted.await? {
+        for file in self.noted_companions(&route.from).await? {
             if self.gives_away(context, &file.path, &route.to)? {
                 companions.push(file);
             }
         }
         Ok(companions)
+    }
+
+    /// Returns all noted files of the photo at `path`, whoever may see them.
+    pub async fn noted_companions(self: &Arc<Self>, path: &str) -> Result<Vec<FormerCompanion>> {
+        let Some(finder) = self.hiding.finder() else { return Ok(Vec::new()) };
+        // An edit hands its ties on only as the old version enters the trash.
+        self.trash.catch_up(Freshness::Local).await?;
+        let Some(photo) = self.records.fetch(Freshness::Local, path).await? else {
+            return Ok(Vec::new());
+        };
+        self.inspect(Freshness::Local, move |this, view| this.find_noted(view, &*finder, &photo))
+            .await
     }
 
     /// Finds the noted companions of `photo`, except those that are still named after another copy of it. Blocks.
@@ -111,52 +115,59 @@ impl Capsules {
         let mut found = Vec::new();
         for note in notes {
             for file in &note.companions {
-                found.extend(self.trace_companion(view, finder, photo, &note.photo.path, file)?);
+                found.extend(self.trace_companion(view, finder, photo, &note.photo, file)?);
             }
         }
         found.retain(|file| !copies.iter().any(|copy| finder.is_named_after(copy, &file.path)));
         Ok(found)
     }
 
-    /// Finds all that has become of `file`, which was noted while `photo` had the path `photo_then`. Blocks.
+    /// Finds all that has become of `file`, which was noted beside `photo_then`, an earlier state of `photo`. Blocks.
     fn trace_companion(
         &self,
         view: &View,
         finder: &dyn CompanionFinder,
         photo: &Found,
-        photo_then: &str,
+        photo_then: &NotedFile,
         file: &NotedFile,
     ) -> Result<Vec<FormerCompanion>> {
-        let at = |path| FormerCompanion {
-            photo_then: photo_then.to_owned(),
+        let is_photo_edited = !has_content_of(photo, photo_then);
+        let at = |path, is_edited| FormerCompanion {
+            photo_then: photo_then.path.clone(),
             path_then: file.path.clone(),
             path,
-            is_part: file.is_part,
+            is_part: match file.kinship {
+                Some(Kinship::Proven) => true,
+                // The evidence may be gone for good, and most such files are of one shot.
+                Some(Kinship::Unchecked) => is_edited || is_photo_edited,
+                None => false,
+            },
         };
         let unchanged = self.files_with(file.id);
         // Any others are copies that somebody wanted.
         if unchanged.contains(&file.path) {
-            return Ok(vec![at(file.path.clone())]);
+            return Ok(vec![at(file.path.clone(), false)]);
         }
         let mut changed = self.later_versions(view, file.id)?;
         let backups = unchanged.iter().chain(&changed).filter_map(|it| litter::split_version(it));
         changed.extend(Vec::from_iter(backups.map(|(document, _)| document.to_owned())));
         if unchanged.is_empty() && changed.is_empty() {
             // It may have been stored anew long after its deletion, unless another photo has taken the name.
-            let is_back =
-                self.find(view, &file.path)?.is_some() && self.find(view, photo_then)?.is_none();
-            return Ok(Vec::from_iter(is_back.then(|| at(file.path.clone()).unproven())));
+            let is_back = self.find(view, &file.path)?.is_some()
+                && self.find(view, &photo_then.path)?.is_none();
+            return Ok(Vec::from_iter(is_back.then(|| at(file.path.clone(), true).unproven())));
         }
-        let mut found = Vec::from_iter(unchanged.into_iter().map(at));
+        let mut found = Vec::from_iter(unchanged.into_iter().map(|path| at(path, false)));
         for path in changed {
             let Some(version) = self.find(view, &path)? else { continue };
-            let companion = at(path);
+            let is_edited = !has_content_of(&version, file);
+            let companion = at(path, is_edited);
             let other_photo = match named_photo(finder, &companion) {
                 Some(path) if path != photo.path => self.find(view, &path)?,
                 _ => None,
             };
             // New content that is named after another photo is probably that one's.
-            if other_photo.is_none() || version.record.details.ids().any(|id| id == file.id) {
+            if other_photo.is_none() || !is_edited {
                 found.push(companion);
             } else if companion.is_namesake() {
                 found.push(companion.unproven());
@@ -179,6 +190,11 @@ impl Capsules {
         let paths = self.records.index().paths_of(id);
         paths.iter().filter(|it| !path::is_reserved(it)).map(|it| it.to_string()).collect()
     }
+}
+
+/// Whether `file` is still the `noted` version, which at most a policy has rewritten.
+fn has_content_of(file: &Found, noted: &NotedFile) -> bool {
+    file.record.details.ids().any(|id| id == noted.id)
 }
 
 /// Returns the path of the photo that `file` is named after now, if that has the same extension as its former one.

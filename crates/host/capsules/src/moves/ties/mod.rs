@@ -18,4 +18,5 @@ pub(crate) use former::NotedIds;
 pub(crate) use inherit::pass_on_ties;
 pub use noting::Tie;
 pub(crate) use noting::TieNotes;
+pub use stored::Kinship;
 pub(crate) use stored::prune_heirs;

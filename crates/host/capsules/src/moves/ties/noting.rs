@@ -4,14 +4,14 @@
 
 use super::{
     inherit::bequests,
-    stored::{self, Note, NotedFile},
+    stored::{self, Kinship, Note, NotedFile},
 };
 use crate::{Capsules, Change, Found, moves::CompanionFinder};
 use althing_media_kinds::MediaKind;
 use althing_operations::Context;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv};
-use std::sync::Arc;
+use std::{collections::HashMap, sync::Arc};
 use uuid::Uuid;
 
 /// Keeps a note well below the size limit of a value.
@@ -25,8 +25,8 @@ pub struct Tie {
     pub photo: String,
     /// The paths of the other files.
     pub companions: Vec<String>,
-    /// Those among them that are known to be its raw twin or its video.
-    pub parts: Vec<String>,
+    /// Those among them that are or may be its raw twin or its video, by path.
+    pub parts: HashMap<String, Kinship>,
 }
 
 /// Notes that must be stored before the copy or move that they were made for.
@@ -101,8 +101,8 @@ impl Capsules {
             let id = id_at(&path)?;
             let rewritten = (path == source.path && id != Some(new_id)).then_some(new_id);
             let ids = id.into_iter().chain(rewritten);
-            let is_part = parts.contains(&path);
-            files.extend(ids.map(|id| NotedFile { path: path.clone(), id, is_part }));
+            let kinship = parts.get(&path).copied();
+            files.extend(ids.map(|id| NotedFile { path: path.clone(), id, kinship }));
         }
         let (id, new_id) = if photo == source.path {
             files.extend(self.deleted_companions(view, finder, &photo)?);

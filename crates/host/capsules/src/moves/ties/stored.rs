@@ -29,14 +29,24 @@ pub(super) struct Note {
 pub(super) struct NotedFile {
     pub(super) path: String,
     pub(super) id: Uuid,
-    /// Whether it was known to be the photo's raw twin or video. An edit may destroy that evidence.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) is_part: bool,
+    /// Noted because an edit may destroy the evidence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) kinship: Option<Kinship>,
+}
+
+/// Why a file of the photo's name may be its raw twin or its video.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Kinship {
+    /// What the camera wrote into the two files matches.
+    Proven,
+    /// One of them has not been read yet.
+    Unchecked,
 }
 
 impl NotedFile {
     pub(super) fn new(path: String, id: Uuid) -> Self {
-        Self { path, id, is_part: false }
+        Self { path, id, kinship: None }
     }
 }
 

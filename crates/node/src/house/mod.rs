@@ -314,7 +314,7 @@ impl House {
             spare: votes::Votes::of(facts).spare(),
             may_fail,
             machines,
-            room: Room::of(facts),
+            room: Room::of(facts).filter(|_| quorum.is_there()),
             reads: None,
             last_backup: facts.last_backup.clone(),
         }

@@ -44,6 +44,11 @@ fn capacity(facts: &Facts) -> Option<Capacity> {
     facts.redundancy.capacity(&outlook::holdings(facts)).filter(|_| facts.is_in_touch())
 }
 
+/// Whether no further file fits. That is no problem while the house has no files.
+pub(super) fn is_used_up(facts: &Facts) -> bool {
+    capacity(facts).is_some_and(|it| it.free_bytes == 0 && it.two_copies_bytes == 0)
+}
+
 fn text(capacity: &Capacity) -> String {
     let Capacity { copies, free_bytes, balanced_bytes, two_copies_bytes, .. } = *capacity;
     let each = match copies {

@@ -1,6 +1,6 @@
 //! Generates the two-sentence summary of the cluster status.
 
-use super::{EffectKind, Facts, Machine, Quorum, counted, outlook};
+use super::{EffectKind, Facts, Machine, Quorum, counted, outlook, room};
 use crate::doctor::Finding;
 use althing_context::words::{capital, count};
 use althing_realm::Comparison;
@@ -32,6 +32,8 @@ pub(super) fn sentence(
         format!("{} was started from an old copy of its data, and is catching up.", it.name)
     } else if shares_disk {
         "Nothing is broken, but the last backup is on the same disk as the data.".to_owned()
+    } else if room::is_used_up(facts) {
+        "Nothing is broken, but there is no room for files.".to_owned()
     } else if facts.capsules.is_stale || effects.any(|effect| effect.kind == EffectKind::Unknown) {
         "Nothing needs you, as far as this machine can tell.".to_owned()
     } else {

@@ -193,3 +193,20 @@ async fn full_member_drops_its_trash_copies_without_losing_versions() {
     house.add(100, &[]).await;
     house.check().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn empty_house_without_room_is_not_called_well() {
+    let house = House::with_rooms(&[1]).await;
+    house.disks[0].leave_room(BATCH_MIB * MIB / 2);
+    let said = until_status_says(house.first(), "There is no room for more files").await;
+    assert!(!said.contains("All is well"), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_room_is_offered_while_nothing_can_be_written() {
+    let mut house = House::with_rooms(&[64, 64, 64]).await;
+    until_status_says(house.first(), "There is room for").await;
+    cut_power(&mut house.cluster.machines[1..]);
+    let said = until_status_says(house.first(), "1 of 3 machines is responding").await;
+    assert!(!said.contains("There is room"), "{said}");
+}

@@ -1,31 +1,39 @@
 //! Maps keys to names, using the user's keystore and the node's list of tokens and machines.
 
+use super::titles::{self, Known};
 use crate::prelude::*;
 use althing_node::{
-    api::{NAME_LIST, realm::GRANT_LIST},
+    api::{NAME_LIST, TITLE_LIST, realm::GRANT_LIST},
     outputs::node::Named,
 };
 use althing_protocol::PublicKey;
+use std::collections::BTreeMap;
 
-/// Known key names. Keystore entries come first and have `is` set to `key`.
+/// Known key names.
 #[derive(Debug, Default)]
-pub(super) struct Names(Vec<Named>);
+pub(super) struct Names {
+    /// Keystore entries come first and have `is` set to `key`.
+    keys: Vec<Named>,
+    /// What people are called, by their token's key. `None` if the node does not tell.
+    titles: Option<BTreeMap<String, String>>,
+}
 
 impl Names {
     /// Collects all available names. Best effort: commands also work without them.
     pub(super) async fn of(remote: &Remote) -> Self {
-        let mut names = keystore();
+        let mut keys = keystore();
         // Ignore failures: older nodes lack this operation, and the caller may lack permission.
         if let Ok(list) = remote.send(NAME_LIST, &Nothing {}).await {
-            names.extend(list.names);
+            keys.extend(list.names);
         }
-        Self(names)
+        let titles = remote.send(TITLE_LIST, &Nothing {}).await.ok().map(|it| it.people);
+        Self { keys, titles }
     }
 
     /// Returns the key's name, followed by a key prefix if the name is ambiguous.
     pub(super) fn find(&self, key: &str) -> Option<String> {
-        let found = self.0.iter().find(|named| named.key == key)?;
-        let is_shared = self.0.iter().any(|other| other.name == found.name && other.key != key);
+        let found = self.keys.iter().find(|named| named.key == key)?;
+        let is_shared = self.keys.iter().any(|other| other.name == found.name && other.key != key);
         Some(match is_shared {
             true => format!("{} ({})", found.name, short(key)),
             false => found.name.clone(),
@@ -47,17 +55,20 @@ impl Names {
         self.find(key).map_or_else(|| key.to_owned(), |name| format!("{name}, key {key}"))
     }
 
-    /// Resolves a name or 64 hex digits to a public key.
+    /// Resolves a name, a person's title or 64 hex digits to a public key.
     ///
     /// # Errors
-    /// `not-found`; `invalid` when the node knows several keys of that name.
+    /// `not-found`; `invalid` when the node knows several keys of that name; `conflict` for an ambiguous title.
     pub(super) fn key(&self, wanted: &str) -> Result<PublicKey> {
         // Accept the `key:` prefix, as printed by `althing grants`.
         let digits = wanted.strip_prefix("key:").unwrap_or(wanted);
         if digits.len() == 64 && digits.bytes().all(|b| b.is_ascii_hexdigit()) {
             return digits.parse();
         }
-        let mut found = self.0.iter().filter(|named| named.name == wanted);
+        if let Some(token) = self.token_titled(wanted)? {
+            return token.key.parse();
+        }
+        let mut found = self.keys.iter().filter(|named| named.name == wanted);
         let first = found.next().ok_or_else(|| {
             Error::not_found(format!(
                 "key {wanted:?}: is not in your keystore, and the node knows no token or machine \
@@ -76,9 +87,21 @@ impl Names {
         }
     }
 
+    /// Finds a token by its title, as the `token` commands do. A key that has exactly this name takes precedence.
+    fn token_titled(&self, wanted: &str) -> Result<Option<&Named>> {
+        let is_name = !titles::is_title(wanted) || self.keys.iter().any(|it| it.name == wanted);
+        let Some(people) = self.titles.as_ref().filter(|_| !is_name) else { return Ok(None) };
+        let mut tokens = self.keys.iter().filter(|named| named.is == "token");
+        let known = tokens
+            .clone()
+            .map(|token| Known { id: token.name.clone(), title: people.get(&token.key).cloned() });
+        let id = titles::find(wanted, &Vec::from_iter(known))?;
+        Ok(id.and_then(|id| tokens.find(|token| token.name == id)))
+    }
+
     /// Returns another key named `wanted` that is shadowed by the result of [`Self::key`].
     pub(super) fn namesake(&self, wanted: &str) -> Option<&Named> {
-        let mut found = self.0.iter().filter(|named| named.name == wanted);
+        let mut found = self.keys.iter().filter(|named| named.name == wanted);
         let first = found.next()?;
         found.find(|other| other.key != first.key)
     }
@@ -92,7 +115,7 @@ impl Names {
         let listed = remote.send(GRANT_LIST, &Nothing {}).await;
         let grants = listed.map(|listed| listed.grants).unwrap_or_default();
         let granted = grants.iter().filter_map(|grant| grant.subject.strip_prefix("key:"));
-        let named = self.0.iter().map(|named| named.key.as_str());
+        let named = self.keys.iter().map(|named| named.key.as_str());
         let mut found = granted.chain(named).filter(|key| short(key) == wanted);
         let first = found.next().filter(|first| found.all(|other| other == *first));
         first.ok_or(unknown)?.parse()
@@ -117,7 +140,7 @@ mod tests {
             name: (*name).into(),
             is: (*is).into(),
         };
-        Names(all.iter().map(named).collect())
+        Names { keys: all.iter().map(named).collect(), ..Names::default() }
     }
 
     #[test]
@@ -138,6 +161,22 @@ mod tests {
         let twice = names.key("phone").unwrap_err();
         assert!(twice.kind == Kind::Invalid && twice.message.contains(&"04".repeat(32)), "{twice}");
         assert_eq!(names.key("tablet").unwrap_err().kind, Kind::NotFound);
+    }
+
+    #[test]
+    fn a_title_leads_to_the_token_that_has_it_now() {
+        let key = |n: u8| format!("{n:02x}").repeat(32);
+        let mut names = names(&[(1, "ann", "token"), (2, "ann-2", "token"), (3, "nas", "member")]);
+        assert_eq!(names.key("Ann").unwrap_err().kind, Kind::NotFound);
+        names.titles = Some(BTreeMap::new());
+        assert_eq!(names.key("Ann").unwrap().to_string(), key(1));
+        assert_eq!(names.key("NAS").unwrap_err().kind, Kind::NotFound);
+        names.titles = Some([(key(2), "Ann".into())].into());
+        assert_eq!(names.key("Ann").unwrap_err().kind, Kind::Conflict);
+        names.titles = Some([(key(1), "Grandma".into()), (key(2), "Ann".into())].into());
+        for (typed, n) in [("Ann", 2), ("ann", 1), ("Grandma", 1)] {
+            assert_eq!(names.key(typed).unwrap().to_string(), key(n), "{typed}");
+        }
     }
 
     #[test]

@@ -22,6 +22,7 @@ use althing_operations::{
     sys::{CasInput, DeleteInput, Expected},
     text::text_or_base64,
 };
+use exposed::Exposed;
 use serde::Serialize;
 use std::{
     ops::ControlFlow,
@@ -85,10 +86,8 @@ struct Summary {
     /// The private files that the realm has now.
     #[serde(skip)]
     private_files: Vec<String>,
-    /// Copies of the private photos that are open to others.
-    open_copies: Vec<String>,
-    /// The keys that have access here which they lacked on the other side.
-    revoked: Vec<String>,
+    #[serde(flatten)]
+    exposed: Exposed,
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
@@ -125,20 +124,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         stranded.close();
     };
     let salvage = tokio::join!(read, copy).0?;
-    if let Err(error) = find_exposed(&remote, &salvage, &mut summary).await {
-        summary.failures.push(format!("what that side had revoked or hidden: {}", error.message));
-    }
+    summary.exposed = Exposed::find(&remote, &salvage, after, &summary.private_files).await;
     context.out.show(&summary, || shown(&summary))?;
     if is_whole_side && summary.failures.is_empty() && !args.dry_run {
         end_reminder(context, &remote, reminder).await?;
     }
     verdict(summary.failures.is_empty())
-}
-
-async fn find_exposed(remote: &Remote, other_side: &Salvage, summary: &mut Summary) -> Result<()> {
-    summary.revoked = exposed::revoked_keys(remote, other_side, summary.after).await?;
-    summary.open_copies = exposed::open_copies(remote, other_side, &summary.private_files).await?;
-    Ok(())
 }
 
 async fn end_reminder(context: &Context, remote: &Remote, key: String) -> Result<()> {
@@ -344,16 +335,9 @@ fn copies(Summary { dry_run, copied, conflicts, unchanged, .. }: &Summary, origi
 fn shown(summary: &Summary) -> String {
     copies(summary, &format!("written after entry {}", summary.after))
         + &paragraph("NOT copied, so keep the old directory", &summary.failures)
-        + &paragraph(
-            "That side had these photos in a private folder, but here they are open; hide them again",
-            &summary.open_copies,
-        )
-        + &paragraph(
-            "These have access that they lacked on that side; unless you gave it after the split, revoke it again",
-            &summary.revoked,
-        )
+        + &summary.exposed.shown()
         + "\n\nDeletions, readings, grants, rules and the data of programs are not copied. What that side deleted or \
-           moved may still be at its old path."
+           moved may still be at its old path, even if it was private there. Repeat its changes to roles."
 }
 
 #[cfg(test)]

@@ -1,5 +1,8 @@
 //! Tests machines started from an old disk image. They must either catch up or report a split, without losing data.
 
+mod exposed;
+mod last_writes;
+
 use super::{
     MAY_FAIL, SPLIT, WENT_BACK, copy, cut_power, put_image_back, says, take_cold_image, take_image,
     until_status_says,
@@ -10,7 +13,7 @@ use crate::{
 };
 use althing_harness::{Cluster, Machine, SHORT_LOG};
 use althing_testing::until;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::{array, fs};
 
 async fn voter_and_learner(settings: &[&str]) -> Cluster {
@@ -242,59 +245,6 @@ async fn fork_is_reported_everywhere_after_log_truncation_and_both_sides_are_kep
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn salvage_does_not_expose_folders_that_were_private_on_the_other_side() {
-    let mut machine = crate::capsules::alone(&[]).await;
-    take_cold_image(&mut machine).await;
-    says(&machine, "private add /diary local");
-    says(&machine, "kv put /diary/monday secret");
-    machine.terminate();
-    let old = machine.user.path("old");
-    copy(&machine.data(), &old);
-    put_image_back(&machine);
-    machine.start().await;
-    let salvage = ["salvage", old.to_str().unwrap(), "--after", "1"];
-    assert!(machine.user.fails(&salvage[..2]).2.contains("knew of no split"));
-    let ran = machine.user.run(&salvage);
-    assert!(ran.code == 1 && ran.out.contains("/diary/monday: was private"), "{ran:?}");
-    assert_eq!(machine.user.fails(&["kv", "get", "/diary/monday"]).1, "not-found");
-    machine.user.says(&[&salvage[..], &["--private"]].concat());
-    assert_eq!(says(&machine, "kv get /diary/monday"), "secret");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn salvage_names_what_the_other_side_had_revoked_or_hidden() {
-    let mut machine = crate::capsules::alone(&[]).await;
-    let [ann, photo, old] =
-        ["ann", "a.jpg", "old"].map(|name| machine.user.path(name).display().to_string());
-    says(&machine, &format!("token new ann --role household --out {ann}"));
-    says(&machine, "token new dora --role household");
-    says(&machine, "token new eve --grant sys/get");
-    says(&machine, "private add /home/ann ann");
-    fs::write(&photo, "photo").unwrap();
-    says(&machine, &format!("file put {photo} /photos/"));
-    let shared = machine.number("index").await;
-    take_cold_image(&mut machine).await;
-    says(&machine, "token revoke dora");
-    says(&machine, "token revoke eve");
-    says(&machine, &format!("--token-file {ann} file mv /photos/a.jpg /home/ann/"));
-    machine.terminate();
-    copy(&machine.data(), old.as_ref());
-    put_image_back(&machine);
-    machine.start().await;
-
-    let salvage = format!("salvage {old} --after {shared} --private --json");
-    let by_owner = machine.user.run(&Vec::from_iter(salvage.split(' ')));
-    let summary: Value = serde_json::from_str(&by_owner.out).unwrap();
-    let mut revoked: Vec<String> = serde_json::from_value(summary["revoked"].clone()).unwrap();
-    revoked.sort();
-    assert_eq!(revoked, ["dora", "eve"]);
-    assert!(summary["failures"].to_string().contains("its holder's token"), "{summary}");
-    let by_ann = says(&machine, &format!("--token-file {ann} {salvage}"));
-    let summary: Value = serde_json::from_str(&by_ann).unwrap();
-    assert_eq!(summary["open_copies"], json!(["/photos/a.jpg"]));
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clone_of_the_sole_voter_refuses_to_start_while_the_original_runs() {
     let mut cluster = voter_and_learner(&[]).await;
     take_cold_image(&mut cluster.machines[0]).await;
@@ -449,81 +399,4 @@ async fn a_running_clone_is_reported_by_the_members_and_not_told_to_recover() {
     clone.start().await;
     until_status_says(&cluster.machines[0], "Two machines have its key").await;
     assert!(!until_status_says(&clone, "refuse this one").await.contains("recover"));
-}
-
-/// Rolls a machine back to an image that lacks only `write`, whose commit is not recorded on any disk.
-async fn image_just_before(write: &str) -> Cluster {
-    let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
-    cluster.machines[0].user.write("note", "acknowledged");
-    let write = write.replace("NOTE", &cluster.machines[0].user.path("note").to_string_lossy());
-    // Warm up, since the first write of each kind takes several entries.
-    says(&cluster.machines[0], &write.replace("/last", "/first"));
-    cluster.machines[2].terminate();
-    says(&cluster.machines[0], "kv put /last older");
-    cluster.machines[1].pause();
-    take_image(&cluster.machines[1]);
-    cluster.machines[1].resume();
-    // Keep the current history file, since a poll saved after the write would give the first machine extra information.
-    let memory = cluster.machines[0].data().join("realm/log/history");
-    let before = fs::read(&memory).unwrap();
-    says(&cluster.machines[0], &write);
-    cut_power(&mut cluster.machines);
-    fs::write(memory, before).unwrap();
-    put_image_back(&cluster.machines[1]);
-    for place in [1, 2] {
-        cluster.machines[place].start().await;
-    }
-    says(&cluster.machines[1], "kv put /other side");
-    cluster
-}
-
-/// Runs the salvage that `status` suggests. If a node-generated entry followed the write, its commit is on disk and a
-/// split is reported instead.
-async fn salvage_as_told(cluster: &mut Cluster) -> &'static str {
-    cluster.machines[0].start().await;
-    if until_status_says(&cluster.machines[2], "althing salvage").await.contains(SPLIT) {
-        salvage(cluster, 0).await;
-        return "/last";
-    }
-    let first = &cluster.machines[0];
-    assert!(says(first, "salvage --last-writes --dry-run").contains("/last.salvaged"));
-    says(first, "salvage --last-writes");
-    assert_eq!(says(first, "kv get /last"), "older");
-    let status = || cluster.machines[2].user.run(&["status"]).out;
-    until("the notice ends", async || !status().contains("salvage")).await;
-    "/last.salvaged"
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_key_written_between_an_image_and_a_power_cut_is_kept() {
-    let mut cluster = image_just_before("kv put /last acknowledged").await;
-    let path = salvage_as_told(&mut cluster).await;
-    assert_eq!(says(cluster.running(), &format!("kv get {path}")), "acknowledged");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_file_written_between_an_image_and_a_power_cut_is_kept() {
-    let mut cluster = image_just_before("file put NOTE /last").await;
-    let path = salvage_as_told(&mut cluster).await;
-    assert_eq!(says(cluster.running(), &format!("file get {path}")), "acknowledged");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_last_write_survives_a_second_power_cut_while_catching_up() {
-    let mut cluster = image_just_before("kv put /last acknowledged").await;
-    // With this in the way, the node truncates its log but cannot set the write aside yet.
-    let obstacle = cluster.machines[0].data().join("realm/log/replaced");
-    fs::create_dir(&obstacle).unwrap();
-    cluster.machines[0].start().await;
-    let user = &cluster.machines[0].user;
-    until("the node has caught up or split", async || {
-        user.run(&["status"]).out.contains(SPLIT)
-            || user.run(&["kv", "get", "/other"]).out.contains("side")
-    })
-    .await;
-    cut_power(&mut cluster.machines[..1]);
-    fs::remove_dir(obstacle).unwrap();
-
-    let path = salvage_as_told(&mut cluster).await;
-    assert_eq!(says(cluster.running(), &format!("kv get {path}")), "acknowledged");
 }

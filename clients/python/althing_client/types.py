@@ -1121,6 +1121,8 @@ class ConfirmInput(TypedDict):
 class Copies(TypedDict):
     """The other places that show the requested pictures and videos."""
 
+    companions: list[str]
+    """Up to 1,000 companions in other folders or under other names. A move into a private folder takes them along."""
     complete: bool
     """False if a limit was reached, or if the caller may not list `/`."""
     namesakes: list[str]

@@ -3301,6 +3301,8 @@ export interface components {
         };
         /** @description The other places that show the requested pictures and videos. */
         Copies: {
+            /** @description Up to 1,000 companions in other folders or under other names. A move into a private folder takes them along. */
+            companions: string[];
             /** @description False if a limit was reached, or if the caller may not list `/`. */
             complete: boolean;
             /** @description Up to 1,000 files with similar names that may show the same shots, but would not be hidden with them. */

@@ -78,22 +78,31 @@ pub(crate) fn belongs_to_shot(photo: &MediaFile, other: &MediaFile) -> bool {
     }
 }
 
-/// Whether `other` may show the same shot as `photo`, although its name or its kind keeps it from being hidden along.
+/// Returns what the names of files that [`may_be_same_shot`] have in common.
+pub(crate) fn similar_name(path: &str) -> Option<String> {
+    let (_, name) = stem(path)?.rsplit_once('/')?;
+    Some(without_number(name).to_lowercase())
+}
+
+/// Whether `other`, which has the same [`similar_name`], may show the same shot as `photo`, although its folder, its
+/// name or its kind keeps it from being hidden along.
 pub(crate) fn may_be_same_shot(photo: &MediaFile, other: &MediaFile) -> bool {
-    let Some((one, two)) = stem(&photo.path).zip(stem(&other.path)) else { return false };
-    let is_similar = |two: &str| one.to_lowercase() == two.to_lowercase();
-    if !is_similar(two) && !is_similar(without_number(two)) {
-        return false;
+    let place = |path| stem(path)?.rsplit_once('/');
+    let places = place(&photo.path).zip(place(&other.path));
+    let Some(((folder, name), (other_folder, other_name))) = places else { return false };
+    let times = photo.evidence.taken.zip(other.evidence.taken);
+    let is_variant = photo.kind == other.kind && times.is_some_and(|(one, two)| coincide(one, two));
+    if folder != other_folder {
+        return is_variant || belongs_to_shot(photo, other);
     }
-    if !may_follow(&photo.path, &other.path) {
-        let times = photo.evidence.taken.zip(other.evidence.taken);
-        return photo.kind == other.kind && times.is_some_and(|(one, two)| coincide(one, two));
+    if may_follow(&photo.path, &other.path) {
+        return name != other_name;
     }
-    one != two
+    is_variant || photo.path.eq_ignore_ascii_case(&other.path)
 }
 
 /// Strips the ` (2)` that a file gets if its name is taken.
-pub(crate) fn without_number(stem: &str) -> &str {
+fn without_number(stem: &str) -> &str {
     let split = stem.strip_suffix(')').and_then(|it| it.rsplit_once(" ("));
     split.filter(|(_, number)| number.parse::<u32>().is_ok()).map_or(stem, |(name, _)| name)
 }

@@ -1,5 +1,6 @@
 //! `althing private`: manages private folders, where grants on parent folders do not apply.
 
+mod elsewhere;
 mod photo;
 mod reservation;
 pub(super) mod slips;
@@ -100,6 +101,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             photo::check_has_no_companions(&remote, &path).await?;
             // Afterwards, the caller may no longer see the files.
             let typos = super::token::guest::empty_paths(&remote, &path, None).await;
+            let elsewhere = elsewhere::notes(&remote, &path, elsewhere::Hiding::InPlace).await;
             for path in twins.iter().chain([&path]) {
                 add(&remote, &rights, &names, path, &holders).await.map_err(refer)?;
             }
@@ -115,6 +117,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             }));
             notes.extend(doubts::of_private_readings(&path));
             notes.extend(typos);
+            notes.extend(elsewhere);
             (path, notes)
         }
         Command::Remove { path, holder } => {

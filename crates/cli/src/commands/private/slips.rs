@@ -1,6 +1,9 @@
 //! Detects commands that would expose private data to more people than the user expects.
 
-use super::reserves_reads;
+use super::{
+    elsewhere::{self, Hiding},
+    reserves_reads,
+};
 use crate::{commands::rights::Rights, context::Remote, prelude::printable};
 use althing_capsules::{
     Capsule,
@@ -10,21 +13,18 @@ use althing_capsules::{
     limits::PAGE_ITEMS_MAX,
 };
 use althing_ingest::camera_folders;
-use althing_media::api::{CopiesInput, MEDIA_COPIES};
 use althing_node::api::realm::{ACCESS_KEY, KeyInput};
 use althing_operations::{Freshness, text::shell_word};
 use althing_protocol::{PublicKey, RequiredGrant, SYS, is_prefix};
 use std::collections::BTreeSet;
 
-const COPIES_NAMED_MAX: usize = 10;
-
 /// Returns the caller's private folders. Older nodes report none.
-async fn own(remote: &Remote) -> BTreeSet<String> {
+pub(super) async fn own(remote: &Remote) -> BTreeSet<String> {
     let access = remote.send(ACCESS_KEY, &KeyInput { key: None }).await;
     access.map(|access| access.private).unwrap_or_default()
 }
 
-fn has(folder: &str, path: &str) -> bool {
+pub(super) fn has(folder: &str, path: &str) -> bool {
     is_prefix(folder.as_bytes(), path.as_bytes())
 }
 
@@ -56,7 +56,7 @@ pub(crate) async fn of_hiding(remote: &Remote, from: &str) -> Vec<String> {
         file.metadata.contains_key("mtime") && !cameras.iter().any(|it| it.contains(&file.path))
     });
     notes.extend(may_return.then(|| source_note(from)));
-    notes.extend(copy_notes(remote, from, files.into_iter().map(|it| it.path).collect()).await);
+    notes.extend(elsewhere::notes(remote, from, Hiding::ByMove).await);
     notes
 }
 
@@ -70,29 +70,6 @@ async fn first_files(remote: &Remote, path: &str) -> Vec<Capsule> {
     };
     let listing = remote.send(CAPSULE_LIST, &input).await;
     listing.into_iter().flat_map(|it| it.capsules).filter(|file| has(path, &file.path)).collect()
-}
-
-async fn copy_notes(remote: &Remote, from: &str, mut paths: Vec<String>) -> Vec<String> {
-    paths.retain(|path| !path.ends_with('/'));
-    let photo = if paths == [from] { "the photo" } else { "one of its photos" };
-    let Ok(found) = remote.send(MEDIA_COPIES, &CopiesInput { paths }).await else {
-        return Vec::new();
-    };
-    let own = own(remote).await;
-    // The folders are those of previews, which move with the photo.
-    let is_open = |path: &String| {
-        !path.ends_with('/') && !has(from, path) && !own.iter().any(|folder| has(folder, path))
-    };
-    let note =
-        |what: &str, path: String| format!("{what} stays open to others: {}", printable(&path));
-    let copies = found.paths.into_iter().filter(is_open);
-    let namesakes = found.namesakes.into_iter().filter(is_open);
-    let mut all = copies
-        .map(|path| note(&format!("a copy of {photo}"), path))
-        .chain(namesakes.map(|path| note(&format!("a file that is named like {photo}"), path)));
-    let mut notes = Vec::from_iter(all.by_ref().take(COPIES_NAMED_MAX));
-    notes.extend(all.next().map(|_| "further copies stay open too".to_owned()));
-    notes
 }
 
 /// Sync tools other than `ingest` will consider a moved file missing.

@@ -5,7 +5,7 @@ use super::{
     hiding::{household, put_all, with_ann},
     timeline::{ANN, HEIC_TAKEN, clip, timeline},
 };
-use althing_harness::{House, User};
+use althing_harness::{House, Ran, User};
 use serde_json::json;
 
 #[test]
@@ -244,11 +244,13 @@ fn edit_before_the_first_reading_does_not_leave_a_raw_file_behind() {
     assert_eq!(house.paths("/"), ["/raws/other.dng"]);
 }
 
-/// Runs a move as Ann, and returns the files that it names as staying.
-fn named_by(house: &House, paths: &str) -> Vec<String> {
-    let ran = house.run(&format!("{ANN} file mv {paths}"));
+const STAYS: &str = "stays open to others";
+
+/// Returns the paths that follow these `words` in the notes of a successful command.
+fn named(ran: &Ran, words: &str) -> Vec<String> {
     assert_eq!(ran.code, 0, "{ran:?}");
-    let notes = ran.err.lines().filter_map(|line| line.split_once("open to others: "));
+    let lines = ran.out.lines().chain(ran.err.lines());
+    let notes = lines.filter_map(|line| line.split_once(&format!("{words}: ")));
     notes.map(|(_, path)| path.to_owned()).collect()
 }
 
@@ -266,7 +268,8 @@ fn hiding_names_a_former_namesake_that_stays_but_none_that_follows_or_is_private
     for path in ["/raws/b.dng", "/raws/c.nef"] {
         house.put(path, [PHOTO, path.as_bytes()].concat());
     }
-    assert_eq!(named_by(&house, "/roll/a.heic /home/ann/"), ["/raws/c.nef"]);
+    let ran = house.run(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
+    assert_eq!(named(&ran, STAYS), ["/raws/c.nef"]);
     assert_eq!(house.paths("/raws/"), ["/raws/c.nef"]);
 }
 
@@ -296,8 +299,8 @@ fn hiding_names_the_namesakes_that_stay() {
     house.put("/roll/a.nef", PHOTO);
     house.put("/roll/a (3).heic", PHOTO);
     timeline(&house, ANN, "/");
-    let named = named_by(&house, "/roll/a.heic /home/ann/");
-    assert_eq!(named, staying.map(|name| format!("/roll/{name}")));
+    let ran = house.run(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
+    assert_eq!(named(&ran, STAYS), staying.map(|name| format!("/roll/{name}")));
 }
 
 #[test]
@@ -346,6 +349,75 @@ fn what_another_photo_wrote_over_a_companion_stays() {
     house.says("file mv /roll /archive");
     house.says(&format!("{ANN} file mv /trip/a.heic /home/ann/"));
     assert_eq!(house.paths("/"), names.map(|name| format!("/archive/{name}")));
+}
+
+#[test]
+fn raw_file_that_takes_the_place_of_another_shots_does_not_join_the_two() {
+    let house = household();
+    for (case, (is_deleted_first, hidden)) in [
+        (false, "/raws/a.dng"),
+        (true, "/raws/a.dng"),
+        (false, "/first/a.heic"),
+        (true, "/first/a.heic"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        for (roll, content) in [("first", HEIC), ("second", PHOTO)] {
+            house.put(&format!("/{case}/{roll}/a.heic"), content);
+            house.put(&format!("/{case}/{roll}/a.dng"), content);
+            house.put(&format!("/{case}/{roll}/a.xmp"), roll);
+        }
+        timeline(&house, ANN, "/");
+        house.says(&format!("file mv /{case}/first/a.dng /{case}/raws/"));
+        if is_deleted_first {
+            house.says(&format!("file rm /{case}/raws/a.dng"));
+        }
+        house.says(&format!("file mv /{case}/second/a.dng /{case}/raws/ --replace"));
+        house.says(&format!("{ANN} file mv /{case}{hidden} /home/ann/{case}/"));
+        let left: &[_] = match hidden {
+            "/raws/a.dng" => &["first/a.heic", "first/a.xmp"],
+            _ => &["raws/a.dng", "second/a.heic", "second/a.xmp"],
+        };
+        let left = Vec::from_iter(left.iter().map(|path| format!("/{case}/{path}")));
+        assert_eq!(house.paths(&format!("/{case}/")), left);
+    }
+}
+
+#[test]
+fn hiding_names_what_goes_along_from_elsewhere_and_what_was_uploaded_again() {
+    let house = household();
+    let put = |path: &str, content: &[u8]| house.put(path, [content, path.as_bytes()].concat());
+    for path in ["/roll/a.heic", "/roll/a.dng", "/again/A.dng", "/small/a.heic"] {
+        put(path, HEIC);
+    }
+    house.says("file mv /roll/a.dng /raws/b.dng");
+    for path in ["/raws/b.DNG", "/other/a.dng"] {
+        put(path, PHOTO);
+    }
+    timeline(&house, ANN, "/");
+    let ran = house.run(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
+    assert_eq!(named(&ran, "goes along"), ["/raws/b.dng"]);
+    assert_eq!(named(&ran, STAYS), ["/again/A.dng", "/raws/b.DNG", "/small/a.heic"]);
+}
+
+#[test]
+fn making_a_folder_private_names_what_shows_its_photos_elsewhere() {
+    let house = household();
+    for number in 0..250 {
+        house.user.write(&format!("notes/{number}"), "");
+    }
+    house.says("file put notes /photos/roll/0/");
+    put_shot(&house);
+    house.says("file mv /photos/roll/a.dng /raws/");
+    house.put("/raws/a.dng.xmp", "position");
+    house.says("file cp /photos/roll/a.nef /album/");
+    let open =
+        ["/album/a.nef", "/processed_photos/roll/a.heic.jpg", "/raws/a.dng", "/raws/a.dng.xmp"];
+    let mut named = named(&house.run("private add /photos/roll ann"), STAYS);
+    named.sort();
+    named.dedup();
+    assert_eq!(named, open);
 }
 
 #[test]

@@ -1,13 +1,13 @@
 //! The files that a camera, a NAS, an export or an editor puts next to a photo. They show it, or reveal its name, time
 //! and often its position, so they must be hidden along with it.
 
+mod forecast;
 mod former;
 mod names;
-mod staying;
 
+pub(crate) use forecast::Forecast;
 pub use names::CompanionNames;
 pub(crate) use names::preview_folder;
-pub(crate) use staying::unproven_namesakes;
 
 use crate::{Media, MediaKind, dates, media_file::MediaFile, pair};
 use althing_capsules::{
@@ -230,10 +230,13 @@ fn kinships(path: &str, namesakes: &[Arc<MediaFile>]) -> HashMap<String, Kinship
 /// Returns the paths of the existing previews and sidecars that are named after `file`.
 async fn named_after(media: &Media, context: &Context, file: &str) -> Result<BTreeSet<String>> {
     let previews = media.capsules.paths_starting_with(context, &preview_folder(file)).await?;
-    let candidates = names::fixed_paths(file);
+    existing(media, [names::fixed_paths(file), previews].concat()).await
+}
+
+async fn existing(media: &Media, candidates: Vec<String>) -> Result<BTreeSet<String>> {
     let present = media.capsules.inspect(Freshness::Local, move |capsules, view| {
         let mut paths = BTreeSet::new();
-        for path in candidates.into_iter().chain(previews) {
+        for path in candidates {
             if capsules.find(view, &path)?.is_some() {
                 paths.insert(path);
             }

@@ -120,7 +120,7 @@ pub(crate) fn preview_folder(file: &str) -> String {
 }
 
 /// Returns where the task `photo-thumbnails` usually puts its results for the photo or folder at `path`.
-fn processed_path(path: &str) -> Option<String> {
+pub(super) fn processed_path(path: &str) -> Option<String> {
     let extension = if path.ends_with('/') { "" } else { ".jpg" };
     Some(format!("/processed_photos/{}{extension}", path.strip_prefix("/photos/")?))
 }

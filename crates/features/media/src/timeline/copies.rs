@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     Media,
-    companions::{preview_folder, unproven_namesakes},
+    companions::{Forecast, preview_folder},
     media_file::MediaFile,
     pair,
 };
@@ -36,6 +36,8 @@ pub struct Copies {
     pub paths: Visible<String>,
     /// Up to 1,000 files with similar names that may show the same shots, but would not be hidden with them.
     pub namesakes: Visible<String>,
+    /// Up to 1,000 companions in other folders or under other names. A move into a private folder takes them along.
+    pub companions: Visible<String>,
     /// False if a limit was reached, or if the caller may not list `/`.
     pub complete: bool,
 }
@@ -54,39 +56,45 @@ pub(crate) async fn find(
         found.extend(synology_previews(&media, &context, &path).await?);
         asked.insert(String::from(path));
     }
-    let mut namesakes = unproven_namesakes(&media, &context, &asked).await?;
+    let Forecast { following, mut staying } = Forecast::of(&media, &context, &asked).await?;
     let folder = widest_folder(&context, &FilePath::parse(&input.paths[0])?);
     let index = cache::current(&media, &context, Scope { folder, is_recursive: true }).await?;
     let copies = media.capsules.inspect(context.read, move |capsules, _| {
-        let (originals, others): (Vec<_>, Vec<_>) =
-            index.files().partition(|file| asked.contains(&*file.path));
-        let contents: HashSet<_> = originals.iter().map(|file| file.content).collect();
+        let (hidden, others): (Vec<_>, Vec<_>) = index
+            .files()
+            .partition(|file| asked.contains(&*file.path) || following.contains(&*file.path));
+        let originals = hidden.iter().filter(|file| asked.contains(&*file.path));
+        let contents: HashSet<_> = originals.map(|file| file.content).collect();
         let (copies, others): (Vec<_>, Vec<_>) =
             others.into_iter().partition(|file| contents.contains(&file.content));
         found.extend(copies.iter().map(|file| file.path.to_string()));
+        staying.extend(similarly_named(&hidden, &others));
         let covers_all = index.is_complete() && &*index.scope.folder == "/";
-        let complete = covers_all && found.len() <= PAGE_ITEMS_MAX;
-        found.truncate(PAGE_ITEMS_MAX);
+        let longest = found.len().max(staying.len()).max(following.len());
         let check = ReadCheck::of_list(capsules.realm(), &context, "/")?;
-        namesakes.extend(similarly_named(&originals, &others));
-        let namesakes = check.filter(namesakes.into_iter().take(PAGE_ITEMS_MAX), String::clone);
-        Ok(Copies { paths: check.filter(found, String::clone), namesakes, complete })
+        let visible = |paths: Vec<String>| {
+            check.filter(paths.into_iter().take(PAGE_ITEMS_MAX), String::clone)
+        };
+        Ok(Copies {
+            paths: visible(found),
+            namesakes: visible(Vec::from_iter(staying)),
+            companions: visible(Vec::from_iter(following)),
+            complete: covers_all && longest <= PAGE_ITEMS_MAX,
+        })
     });
     copies.await
 }
 
-fn similarly_named(originals: &[&Arc<MediaFile>], others: &[&Arc<MediaFile>]) -> Vec<String> {
-    let name =
-        |file: &MediaFile| Some(pair::without_number(pair::stem(&file.path)?).to_lowercase());
+fn similarly_named(hidden: &[&Arc<MediaFile>], others: &[&Arc<MediaFile>]) -> Vec<String> {
     let mut by_name = HashMap::<_, Vec<_>>::new();
-    for photo in originals {
-        by_name.entry(name(photo)).or_default().push(photo);
+    for photo in hidden {
+        by_name.entry(pair::similar_name(&photo.path)).or_default().push(photo);
     }
     let similar = others.iter().filter(|other| {
-        let mut photos = by_name.get(&name(other)).into_iter().flatten();
+        let mut photos = by_name.get(&pair::similar_name(&other.path)).into_iter().flatten();
         photos.any(|photo| pair::may_be_same_shot(photo, other))
     });
-    similar.take(PAGE_ITEMS_MAX).map(|file| file.path.to_string()).collect()
+    similar.map(|file| file.path.to_string()).collect()
 }
 
 /// Returns the outermost folder around `path` that the caller may list, or else `/`.

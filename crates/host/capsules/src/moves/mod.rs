@@ -37,4 +37,4 @@ pub use hiding::{Accompanied, FileMove};
 pub use route::Route;
 pub use step::{MoveFailure, MoveInput, MoveStep};
 pub use ties::{FormerCompanion, Kinship, Tie};
-pub(crate) use ties::{NotedIds, TieNotes, pass_on_ties, prune_heirs};
+pub(crate) use ties::{NotedIds, TieNotes, brought_own_ties, pass_on_ties, prune_heirs};

@@ -10,7 +10,7 @@ use crate::{
     Change,
     camera::Cameras,
     keys::Keys,
-    moves::{NotedIds, late, pass_on_ties},
+    moves::{NotedIds, brought_own_ties, late, pass_on_ties},
     record::Record,
 };
 use althing_machine::capsules::AtPath;
@@ -102,12 +102,17 @@ impl<'a> Batch<'a> {
     /// steps can read them only once they are committed.
     fn pass_on_ties(&mut self, record: &Record, version: &Version) -> Result<Progress> {
         let Self { trash, view, keys, change, unlisted, .. } = self;
+        let arrival = record.details.origin.as_ref().map_or(0, |origin| origin.create);
+        let deleted = trash.deleted_for(view, version, arrival)?;
         if unlisted.links.lacks_heir(&version.path)
-            || !pass_on_ties(change, view, keys, trash.deleted_for(version), version.id)?
+            || !pass_on_ties(change, view, keys, deleted, version.id)?
         {
             return Ok(Progress::Postponed);
         }
         let Some(heir) = version.replaced_by else { return Ok(Progress::Done) };
+        if brought_own_ties(view, heir, version.position.index)? {
+            return Ok(Progress::Done);
+        }
         Ok(Progress::unless(!pass_on_ties(change, view, keys, record.details.ids(), heir)?))
     }
 

@@ -3,9 +3,14 @@
 //! Until then, they are read from the old one.
 
 use super::{Position, Trash, Version, entry::COPIES_SEARCHED_MAX};
-use crate::{Change, Found, maintenance::Place, moves::pass_on_ties, saves::SAVE_US_MAX};
+use crate::{
+    Change, Found,
+    maintenance::Place,
+    moves::{brought_own_ties, pass_on_ties},
+    saves::SAVE_US_MAX,
+};
 use althing_protocol::Result;
-use althing_realm::View;
+use althing_realm::{View, kv};
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -23,8 +28,16 @@ impl Trash {
         (deleted.dropped_us.abs_diff(details.modified_us) < SAVE_US_MAX).then_some(details.id)
     }
 
+    /// The present file that inherits the ties of `version`, if that was deleted in order to save it. Blocks.
+    fn heir_of(&self, view: &View, version: &Version) -> Result<Option<Uuid>> {
+        match self.saved_over(version).filter(|_| version.is_plain_deletion()) {
+            Some(id) if !brought_own_ties(view, id, arrival(view, &version.path)?)? => Ok(Some(id)),
+            _ => Ok(None),
+        }
+    }
+
     /// The present files that were saved by deleting the capsule `id`. Blocks.
-    pub(crate) fn saves_over(&self, id: Uuid) -> Vec<Uuid> {
+    pub(crate) fn saves_over(&self, view: &View, id: Uuid) -> Result<Vec<Uuid>> {
         let index = self.records.index();
         let names = index.census.names(id).take(COPIES_SEARCHED_MAX);
         let versions = Vec::from_iter(names.filter_map(|name| match name.place {
@@ -32,20 +45,28 @@ impl Trash {
             Place::Path | Place::Hold(_) => None,
         }));
         drop(index);
-        let deleted = versions.iter().filter(|version| version.is_plain_deletion());
-        deleted.filter_map(|version| self.saved_over(version)).collect()
+        versions.iter().filter_map(|version| self.heir_of(view, version).transpose()).collect()
     }
 
-    /// The capsule that was deleted in order to save `next`. Blocks.
-    pub(super) fn deleted_for(&self, next: &Version) -> Option<Uuid> {
-        self.draft_before(next).filter(Version::is_plain_deletion).map(|version| version.id)
+    /// The capsule that was deleted in order to save `next`, which came to its path with the entry `arrival`. Blocks.
+    pub(super) fn deleted_for(
+        &self,
+        view: &View,
+        next: &Version,
+        arrival: u64,
+    ) -> Result<Option<Uuid>> {
+        match self.draft_before(next).filter(Version::is_plain_deletion) {
+            Some(deleted) if !brought_own_ties(view, next.id, arrival)? => Ok(Some(deleted.id)),
+            _ => Ok(None),
+        }
     }
 
     /// The UUIDs under which the ties of `file` are stored. Blocks.
-    pub(crate) fn ids_with_ties(&self, file: &Found) -> Vec<Uuid> {
+    pub(crate) fn ids_with_ties(&self, view: &View, file: &Found) -> Result<Vec<Uuid>> {
         let details = &file.record.details;
         let present = Version { id: details.id, ..Version::present(file) };
-        details.ids().chain(self.deleted_for(&present)).collect()
+        let deleted = self.deleted_for(view, &present, arrival(view, &file.path)?)?;
+        Ok(details.ids().chain(deleted).collect())
     }
 
     /// Hands the ties of the versions that are `leaving` the trash to the files that were saved over them.
@@ -59,8 +80,8 @@ impl Trash {
         let keys = self.records.keyring.get(view)?;
         while let Some(position) = pending.pop() {
             let deleted = self.records.index().trash.at(position);
-            if let Some(deleted) = deleted.filter(Version::is_plain_deletion)
-                && let Some((heir, keys)) = self.saved_over(&deleted).zip(keys.as_ref())
+            if let Some(deleted) = deleted
+                && let Some((heir, keys)) = self.heir_of(view, &deleted)?.zip(keys.as_ref())
             {
                 pass_on_ties(&mut change, view, keys, [deleted.id], heir)?;
             }
@@ -71,4 +92,9 @@ impl Trash {
         }
         Ok(change)
     }
+}
+
+/// The entry that created `path`, or 0 for a file of a dataset. Blocks.
+fn arrival(view: &View, path: &str) -> Result<u64> {
+    Ok(kv::get(view, path)?.map_or(0, |stored| stored.create))
 }

@@ -103,7 +103,7 @@ impl Capsules {
         finder: &dyn CompanionFinder,
         photo: &Found,
     ) -> Result<Vec<FormerCompanion>> {
-        let mut versions = self.trash.ids_with_ties(photo);
+        let mut versions = self.trash.ids_with_ties(view, photo)?;
         // An editor may have renamed the photo, and then saved it under its old name.
         for path in litter::version_paths(&photo.path) {
             versions.extend(self.find(view, &path)?.map(|backup| backup.record.details.id));
@@ -179,8 +179,10 @@ impl Capsules {
     /// Returns the present paths of the later versions of the `noted` companion. Blocks.
     fn later_versions(&self, view: &View, noted: Uuid) -> Result<BTreeSet<String>> {
         let mut heirs = stored::heirs(view, noted)?;
-        let versions = heirs.iter().chain([&noted]);
-        let saves = Vec::from_iter(versions.flat_map(|id| self.trash.saves_over(*id)));
+        let mut saves = Vec::new();
+        for id in heirs.iter().chain([&noted]) {
+            saves.extend(self.trash.saves_over(view, *id)?);
+        }
         heirs.extend(saves);
         Ok(heirs.into_iter().flat_map(|id| self.files_with(id)).collect())
     }

@@ -19,4 +19,4 @@ pub(crate) use inherit::pass_on_ties;
 pub use noting::Tie;
 pub(crate) use noting::TieNotes;
 pub use stored::Kinship;
-pub(crate) use stored::prune_heirs;
+pub(crate) use stored::{brought_own_ties, prune_heirs};

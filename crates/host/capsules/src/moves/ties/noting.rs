@@ -72,7 +72,7 @@ impl Capsules {
             let mut changes = Vec::new();
             // The facts of the old UUID will be pruned.
             if is_rewritten {
-                let earlier = this.trash.ids_with_ties(&source);
+                let earlier = this.trash.ids_with_ties(view, &source)?;
                 changes = bequests(view, &source.keys, earlier, new_id)?;
             }
             // The names may by now belong to a file that has replaced this version.

@@ -1,0 +1,114 @@
+//! Tells beforehand what hiding a photo does to the files that its user may not think of.
+
+use super::{CompanionNames, describe, existing, named_after, names, namesakes};
+use crate::{Media, dates, pair};
+use althing_operations::Context;
+use althing_protocol::Result;
+use std::collections::{BTreeSet, HashMap};
+
+/// Present paths, which the caller may not be allowed to see.
+#[derive(Default)]
+pub(crate) struct Forecast {
+    /// The companions that go along from another folder, or from under another name.
+    pub(crate) following: BTreeSet<String>,
+    /// The files that have or had a photo's name, but stay for lack of evidence.
+    pub(crate) staying: BTreeSet<String>,
+}
+
+/// A photo, and a file that goes along with it on evidence.
+struct Candidate<'a> {
+    photo: &'a str,
+    namesake: String,
+}
+
+impl Forecast {
+    /// Leaves out the `photos` themselves.
+    pub(crate) async fn of(
+        media: &Media,
+        context: &Context,
+        photos: &BTreeSet<String>,
+    ) -> Result<Self> {
+        let mut forecast = Self::default();
+        let mut candidates = Vec::new();
+        for photo in photos {
+            let mut paths = forecast.add_certain(media, context, photo).await?;
+            paths.retain(|path| !photos.contains(path));
+            candidates.extend(paths.into_iter().map(|namesake| Candidate { photo, namesake }));
+        }
+        forecast.judge(media, context, candidates).await?;
+        let results = photos.iter().filter_map(|photo| names::processed_path(photo));
+        forecast.following.extend(existing(media, results.collect()).await?);
+        forecast.following.retain(|path| !photos.contains(path));
+        forecast.staying.retain(|path| !forecast.following.contains(path));
+        Ok(forecast)
+    }
+
+    /// Adds the former companions of `photo` that need no evidence. Returns the files that do.
+    async fn add_certain(
+        &mut self,
+        media: &Media,
+        context: &Context,
+        photo: &str,
+    ) -> Result<BTreeSet<String>> {
+        let Some(names) = CompanionNames::of(photo) else { return Ok(BTreeSet::new()) };
+        let mut uncertain = BTreeSet::from_iter(namesakes(media, context, photo).await?);
+        uncertain.retain(|path| pair::may_follow(photo, path));
+        let mut parts = BTreeSet::new();
+        for file in media.capsules.noted_companions(photo).await? {
+            if file.is_part {
+                parts.insert(file.path);
+            } else if file.is_namesake() {
+                uncertain.insert(file.path);
+            } else if !names.contains(&file.path) {
+                self.following.insert(file.path);
+            }
+        }
+        for part in &parts {
+            self.add_part(media, context, photo, part).await?;
+        }
+        Ok(&uncertain - &parts)
+    }
+
+    async fn add_part(
+        &mut self,
+        media: &Media,
+        context: &Context,
+        photo: &str,
+        part: &str,
+    ) -> Result<()> {
+        if pair::stem(part) != pair::stem(photo) {
+            self.following.insert(part.to_owned());
+            self.following.extend(named_after(media, context, part).await?);
+        }
+        Ok(())
+    }
+
+    async fn judge(
+        &mut self,
+        media: &Media,
+        context: &Context,
+        candidates: Vec<Candidate<'_>>,
+    ) -> Result<()> {
+        if candidates.is_empty() {
+            return Ok(());
+        }
+        let paths = candidates.iter().flat_map(|it| [it.photo.to_owned(), it.namesake.clone()]);
+        let paths = Vec::from_iter(BTreeSet::from_iter(paths));
+        // If they cannot be read, hiding is refused, so they neither follow nor stay.
+        let _ = dates::read_now(media, &paths).await;
+        let files = describe(media, context, paths).await?;
+        let read: HashMap<_, _> =
+            files.iter().filter(|it| it.evidence.is_read).map(|it| (&*it.path, it)).collect();
+        for Candidate { photo, namesake } in candidates {
+            let Some((one, other)) = read.get(photo).zip(read.get(namesake.as_str())) else {
+                continue;
+            };
+            if pair::belongs_to_shot(one, other) {
+                self.add_part(media, context, photo, &namesake).await?;
+            } else {
+                self.staying.insert(namesake);
+            }
+        }
+        Ok(())
+    }
+}

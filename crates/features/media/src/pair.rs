@@ -90,15 +90,18 @@ pub(crate) fn may_be_same_shot(photo: &MediaFile, other: &MediaFile) -> bool {
     let place = |path| stem(path)?.rsplit_once('/');
     let places = place(&photo.path).zip(place(&other.path));
     let Some(((folder, name), (other_folder, other_name))) = places else { return false };
-    let times = photo.evidence.taken.zip(other.evidence.taken);
-    let is_variant = photo.kind == other.kind && times.is_some_and(|(one, two)| coincide(one, two));
-    if folder != other_folder {
-        return is_variant || belongs_to_shot(photo, other);
+    match may_follow(&photo.path, &other.path) {
+        true if folder == other_folder => name != other_name,
+        true => belongs_to_shot(photo, other),
+        false => may_be_variant(photo, other),
     }
-    if may_follow(&photo.path, &other.path) {
-        return name != other_name;
-    }
-    is_variant || photo.path.eq_ignore_ascii_case(&other.path)
+}
+
+/// Whether `other`, which has the same [`similar_name`], may be an edit or another upload of `file`.
+pub(crate) fn may_be_variant(file: &MediaFile, other: &MediaFile) -> bool {
+    let times = file.evidence.taken.zip(other.evidence.taken);
+    (file.kind == other.kind && times.is_some_and(|(one, two)| coincide(one, two)))
+        || file.path.eq_ignore_ascii_case(&other.path)
 }
 
 /// Strips the ` (2)` that a file gets if its name is taken.

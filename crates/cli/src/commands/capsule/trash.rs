@@ -146,7 +146,8 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
         TrashStep { capsules: 0, skipped: 0, .. } => Err(Error::not_found(format!(
             "{path}: there is nothing here to bring back; see `althing file list --deleted`. An older file may be \
              in a snapshot (--snapshot) or in a backup (`althing restore --path`). If it was deleted before \
-             you got access, only an owner can see it. If it is in a private folder now, only the holders can"
+             you got access, only an owner can see it. If it is in a private folder now, only the holders can. If \
+             the file that replaced it was hidden, an owner can bring it back by its full path"
         ))
         .into()),
         TrashStep { capsules: 0, .. } => Err(Error::conflict(format!("{path}: {skipped}")).into()),

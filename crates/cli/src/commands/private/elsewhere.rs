@@ -10,9 +10,12 @@ use std::collections::BTreeSet;
 const NAMED_MAX: usize = 10;
 /// Well below the limit of a response, since each photo may have several companions.
 const PHOTOS_ASKED_MAX: usize = 250;
+const STAYS: &str = "stays open to others";
+const REMEDY: &str =
+    "to hide such a file too, move it to a free name in a private folder with `althing file mv`";
 
 /// How the photos become private.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) enum Hiding {
     /// This takes their companions along.
     ByMove,
@@ -34,16 +37,18 @@ pub(super) async fn notes(remote: &Remote, path: &str, hiding: Hiding) -> Vec<St
     let failure = found.search(remote, path).await.err();
     let photo = if found.is_one_file { "the photo" } else { "one of its photos" };
     let staying = &found.namesakes - &found.companions;
-    let companions = match hiding {
-        Hiding::ByMove => format!("a file that belongs to {photo} goes along"),
-        Hiding::InPlace => format!("a file that belongs to {photo} stays open to others"),
-    };
-    let mut notes = [
-        named(&format!("a copy of {photo} stays open to others"), &found.copies),
-        named(&format!("a file that is named like {photo} stays open to others"), &staying),
-        named(&companions, &found.companions),
-    ]
-    .concat();
+    let mut notes = named(&format!("a copy of {photo} {STAYS}"), &found.copies);
+    notes.extend(named(&format!("a file that is named like {photo} {STAYS}"), &staying));
+    let companion = format!("a file that belongs to {photo}");
+    if hiding == Hiding::InPlace {
+        notes.extend(named(&format!("{companion} {STAYS}"), &found.companions));
+    }
+    if !notes.is_empty() {
+        notes.push(REMEDY.into());
+    }
+    if hiding == Hiding::ByMove {
+        notes.extend(named(&format!("{companion} goes along"), &found.companions));
+    }
     // An older node lacks the search, and a caller without rights is refused later.
     let failure =
         failure.filter(|error| !error.is(Cause::UnknownOperation) && error.kind != Kind::Denied);

@@ -284,9 +284,47 @@ fn backups_that_an_editor_left_are_hidden_too() {
         house.put(path, [HEIC, b"edited"].concat());
     }
     house.put("/raws/a.dng_exiftool_tmp", "half");
+    put_all(&house, "/roll", &["a.xmp", "a.xmp_original", "a.heic.xmp~"]);
     house.says(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
     assert_eq!(house.paths("/"), [""; 0]);
     assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/a.dng_original")), HEIC);
+}
+
+#[test]
+fn backup_of_a_sidecar_that_was_left_behind_is_hidden_too() {
+    let house = household();
+    put_all(&house, "/roll", &["a.jpg", "a.png", "a.xmp"]);
+    house.says("file mv /roll/a.jpg /trip/");
+    house.says("file mv /roll/a.xmp /sidecars/");
+    put_all(&house, "/sidecars", &["a.xmp", "a.xmp_original"]);
+    house.says(&format!("{ANN} file mv /trip/a.jpg /home/ann/"));
+    assert_eq!(house.paths("/"), ["/roll/a.png"]);
+    assert_eq!(house.bytes(&format!("{ANN} file get /home/ann/a.xmp_original")), b"a.xmp_original");
+}
+
+#[test]
+fn deleting_a_hidden_photo_that_was_uploaded_again_hides_it_again() {
+    let house = household();
+    let put_roll = || {
+        house.put("/roll/a.heic", HEIC);
+        house.put("/roll/a.dng", HEIC);
+        house.put("/roll/a.xmp", "position");
+    };
+    put_roll();
+    house.says(&format!("{ANN} file mv /roll/a.heic /home/ann/"));
+    put_roll();
+    house.says(&format!("{ANN} file rm /roll/a.heic"));
+    assert_eq!(house.paths("/"), [""; 0]);
+    let trash = house.says("file list --deleted -r /");
+    assert!(!trash.contains("/roll/"), "{trash}");
+    let own = house.says(&format!("{ANN} file list /home/ann/"));
+    assert!(own.contains("a.dng") && !own.contains("(2)"), "{own}");
+
+    // Another photo of that name is simply deleted.
+    house.put("/roll/a.heic", PHOTO);
+    house.says(&format!("{ANN} file rm /roll/a.heic"));
+    house.says("file undelete /roll");
+    assert_eq!(house.paths("/"), ["/roll/a.heic"]);
 }
 
 #[test]
@@ -392,6 +430,7 @@ fn hiding_names_what_goes_along_from_elsewhere_and_what_was_uploaded_again() {
         put(path, HEIC);
     }
     house.says("file mv /roll/a.dng /raws/b.dng");
+    put("/roll/a.nef", HEIC);
     for path in ["/raws/b.DNG", "/other/a.dng"] {
         put(path, PHOTO);
     }
@@ -473,6 +512,7 @@ fn guest_sees_no_previews_and_no_sidecars_of_a_deleted_photo() {
         ".thumbnails/gone.jpg",
         "gone.jpg.xmp",
         "gone.xmp",
+        "gone.xmp_original",
         "#recycle/gone.jpg",
         ".trashed-1-gone.jpg",
     ];

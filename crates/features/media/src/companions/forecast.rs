@@ -11,6 +11,8 @@ use std::collections::{BTreeSet, HashMap};
 pub(crate) struct Forecast {
     /// The companions that go along from another folder, or from under another name.
     pub(crate) following: BTreeSet<String>,
+    /// The raw twins and videos that go along from beside their photo.
+    pub(crate) beside: BTreeSet<String>,
     /// The files that have or had a photo's name, but stay for lack of evidence.
     pub(crate) staying: BTreeSet<String>,
 }
@@ -39,7 +41,7 @@ impl Forecast {
         let results = photos.iter().filter_map(|photo| names::processed_path(photo));
         forecast.following.extend(existing(media, results.collect()).await?);
         forecast.following.retain(|path| !photos.contains(path));
-        forecast.staying.retain(|path| !forecast.following.contains(path));
+        forecast.staying = &(&forecast.staying - &forecast.following) - &forecast.beside;
         Ok(forecast)
     }
 
@@ -76,7 +78,9 @@ impl Forecast {
         photo: &str,
         part: &str,
     ) -> Result<()> {
-        if pair::stem(part) != pair::stem(photo) {
+        if pair::stem(part) == pair::stem(photo) {
+            self.beside.insert(part.to_owned());
+        } else {
             self.following.insert(part.to_owned());
             self.following.extend(named_after(media, context, part).await?);
         }

@@ -230,7 +230,10 @@ fn kinships(path: &str, namesakes: &[Arc<MediaFile>]) -> HashMap<String, Kinship
 /// Returns the paths of the existing previews and sidecars that are named after `file`.
 async fn named_after(media: &Media, context: &Context, file: &str) -> Result<BTreeSet<String>> {
     let previews = media.capsules.paths_starting_with(context, &preview_folder(file)).await?;
-    existing(media, [names::fixed_paths(file), previews].concat()).await
+    let stem = pair::stem(file).unwrap_or(file);
+    let mut backups = media.capsules.paths_starting_with(context, &format!("{stem}.")).await?;
+    backups.retain(|path| names::is_xmp_backup(file, path));
+    existing(media, [names::fixed_paths(file), previews, backups].concat()).await
 }
 
 async fn existing(media: &Media, candidates: Vec<String>) -> Result<BTreeSet<String>> {

@@ -2,7 +2,10 @@
 
 use crate::{MediaKind, XMP_SUFFIXES, dates::xmp_paths, pair, takeout};
 use althing_capsules::moves::Route;
-use althing_media_kinds::{is_clutter, litter::version_paths};
+use althing_media_kinds::{
+    is_clutter,
+    litter::{split_version, version_paths},
+};
 
 /// What QNAP's previews and macOS's attribute files have before the photo's name.
 const NAME_PREFIXES: [&str; 7] = [
@@ -42,9 +45,15 @@ impl<'a> CompanionNames<'a> {
     /// Whether `path` is one of them.
     pub fn contains(&self, path: &str) -> bool {
         self.files.iter().any(|file| file == path)
+            || is_xmp_backup(self.photo, path)
             || path.starts_with(&preview_folder(self.photo))
             || (pair::stem(path) == Some(self.stem) && pair::may_follow(self.photo, path))
     }
+}
+
+/// Whether `path` is an editor's backup or draft of an XMP file of `photo`.
+pub(super) fn is_xmp_backup(photo: &str, path: &str) -> bool {
+    split_version(path).is_some_and(|(xmp, _)| xmp_paths(photo).iter().any(|it| it == xmp))
 }
 
 /// Returns where macOS keeps the attributes of `file` on a network drive.
@@ -148,7 +157,8 @@ pub(super) fn preview_caches(path: &str) -> Vec<String> {
 /// See [`CompanionFinder::photo_of`](althing_capsules::moves::CompanionFinder::photo_of).
 pub(super) fn photo_of(path: &str) -> Option<String> {
     let is_photo = |path: &str| MediaKind::of_name(path).is_some();
-    if let Some(photo) = XMP_SUFFIXES.iter().chain(&[".XMP"]).find_map(|it| path.strip_suffix(*it))
+    let saved = split_version(path).map_or(path, |(document, _)| document);
+    if let Some(photo) = XMP_SUFFIXES.iter().chain(&[".XMP"]).find_map(|it| saved.strip_suffix(*it))
     {
         return Some(if is_photo(photo) { photo.into() } else { format!("{photo}.") });
     }
@@ -188,7 +198,9 @@ mod tests {
             assert_eq!(photo_of(&path).as_deref(), Some("/nas/a.jpg"), "{path}");
         }
         assert_eq!(photo_of("/a.jpg(1).json").as_deref(), Some("/a(1).jpg"));
-        assert_eq!(photo_of("/a.xmp").as_deref(), Some("/a."));
+        for path in ["/a.xmp", "/a.xmp_original"] {
+            assert_eq!(photo_of(path).as_deref(), Some("/a."));
+        }
         for path in ["/a.jpg", "/a.json", "/a.lock.json", "/._a.txt", "/a._b.jpg"] {
             assert_eq!(photo_of(path), None, "{path}");
         }

@@ -56,19 +56,23 @@ pub(crate) async fn find(
         found.extend(synology_previews(&media, &context, &path).await?);
         asked.insert(String::from(path));
     }
-    let Forecast { following, mut staying } = Forecast::of(&media, &context, &asked).await?;
+    let Forecast { following, beside, mut staying } =
+        Forecast::of(&media, &context, &asked).await?;
     let folder = widest_folder(&context, &FilePath::parse(&input.paths[0])?);
     let index = cache::current(&media, &context, Scope { folder, is_recursive: true }).await?;
     let copies = media.capsules.inspect(context.read, move |capsules, _| {
-        let (hidden, others): (Vec<_>, Vec<_>) = index
-            .files()
-            .partition(|file| asked.contains(&*file.path) || following.contains(&*file.path));
-        let originals = hidden.iter().filter(|file| asked.contains(&*file.path));
-        let contents: HashSet<_> = originals.map(|file| file.content).collect();
+        let is_hidden =
+            |path: &str| [&asked, &following, &beside].iter().any(|it| it.contains(path));
+        let (hidden, others): (Vec<_>, Vec<_>) =
+            index.files().partition(|file| is_hidden(&file.path));
+        let (originals, companions): (Vec<_>, Vec<_>) =
+            hidden.into_iter().partition(|file| asked.contains(&*file.path));
+        let contents: HashSet<_> = originals.iter().map(|file| file.content).collect();
         let (copies, others): (Vec<_>, Vec<_>) =
             others.into_iter().partition(|file| contents.contains(&file.content));
         found.extend(copies.iter().map(|file| file.path.to_string()));
-        staying.extend(similarly_named(&hidden, &others));
+        staying.extend(similarly_named(&originals, &others, pair::may_be_same_shot));
+        staying.extend(similarly_named(&companions, &others, pair::may_be_variant));
         let covers_all = index.is_complete() && &*index.scope.folder == "/";
         let longest = found.len().max(staying.len()).max(following.len());
         let check = ReadCheck::of_list(capsules.realm(), &context, "/")?;
@@ -85,14 +89,19 @@ pub(crate) async fn find(
     copies.await
 }
 
-fn similarly_named(hidden: &[&Arc<MediaFile>], others: &[&Arc<MediaFile>]) -> Vec<String> {
+/// Returns those of `others` that are named like one of the `hidden` files, and that `resembles` confirms.
+fn similarly_named(
+    hidden: &[&Arc<MediaFile>],
+    others: &[&Arc<MediaFile>],
+    resembles: fn(&MediaFile, &MediaFile) -> bool,
+) -> Vec<String> {
     let mut by_name = HashMap::<_, Vec<_>>::new();
     for photo in hidden {
         by_name.entry(pair::similar_name(&photo.path)).or_default().push(photo);
     }
     let similar = others.iter().filter(|other| {
         let mut photos = by_name.get(&pair::similar_name(&other.path)).into_iter().flatten();
-        photos.any(|photo| pair::may_be_same_shot(photo, other))
+        photos.any(|photo| resembles(photo, other))
     });
     similar.map(|file| file.path.to_string()).collect()
 }

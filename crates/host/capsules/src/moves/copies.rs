@@ -28,6 +28,14 @@ struct Note {
     id: Uuid,
 }
 
+impl Note {
+    /// Returns the change that makes this the caller's note on capsule `source`.
+    fn attach(&self, context: &Context, keys: &Keys, source: Uuid) -> Result<Change> {
+        let key = fact_key(source, &fact_of(context, keys));
+        Ok(Change::default().put(&key, keys.seal(key.as_bytes(), &json::encode(self))?))
+    }
+}
+
 /// Returns the present paths of the noted copies of capsule `source`. Blocks.
 pub(crate) fn noted(
     records: &Records,
@@ -90,12 +98,28 @@ impl Capsules {
             && self.would_hide(&source.path, &target.path)?
             && may_write(context, "put", &target.path)
         {
-            let key = fact_key(source.id, &fact_of(context, &target.keys));
-            let note = json::encode(&Note { path: target.path.to_string(), id });
-            let sealed = target.keys.seal(key.as_bytes(), &note)?;
-            self.commit_as_node(Change::default().put(&key, sealed)).await?;
+            let note = Note { path: target.path.to_string(), id };
+            self.commit_as_node(note.attach(context, &target.keys, source.id)?).await?;
         }
         Ok(copy)
+    }
+
+    /// Notes `twin` as the caller's private copy of `file`, if it has the same content. Returns whether it did.
+    pub(super) async fn adopt_private_twin(
+        &self,
+        context: &Context,
+        file: &Found,
+        twin: &Found,
+    ) -> Result<bool> {
+        let is_copy = twin.record.details.hash == file.record.details.hash
+            && self.would_hide(&file.path, &twin.path)?
+            && may(context, "get", &twin.path)
+            && may_write(context, "put", &twin.path);
+        if is_copy {
+            let note = Note { path: twin.path.clone(), id: twin.record.details.id };
+            self.commit_as_node(note.attach(context, &file.keys, file.record.details.id)?).await?;
+        }
+        Ok(is_copy)
     }
 
     /// Returns the caller's copy of the file at `path`, if deleting the file would leave it hidden there.

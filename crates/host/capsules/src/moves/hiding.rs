@@ -107,10 +107,14 @@ impl Capsules {
         if !self.has_private_folders()? {
             return Ok(None);
         }
-        if MediaKind::of_name(path).is_some()
-            && let Some(copy) = self.private_copy(context, path).boxed().await?
-        {
-            return self.begin_move(context, path, &copy).await.map(Some);
+        if MediaKind::of_name(path).is_some() {
+            let copy = match self.private_copy(context, path).boxed().await? {
+                None => self.earlier_hidden_copy(context, path).boxed().await?,
+                copy => copy,
+            };
+            if let Some(copy) = copy {
+                return self.begin_move(context, path, &copy).await.map(Some);
+            }
         }
         let turn = self.hiding.turn_of(context.caller.key).read_owned().await;
         Ok(Some(FileMove {
@@ -289,11 +293,15 @@ impl FileMove {
                 _ => format!("{stem} ({number}){extension}"),
             };
             let change = match capsules.records.fetch(context.read, &to).await? {
-                Some(copy) if is_copy(&copy, file) => {
+                Some(copy) => {
+                    if !is_copy(&copy, file)
+                        && !capsules.adopt_private_twin(context, file, &copy).await?
+                    {
+                        continue;
+                    }
                     let removal = capsules.remove(context, &file.path).await?;
                     removal.expect(&file.path, Some(file.revision)).expect(&to, Some(copy.revision))
                 }
-                Some(_) => continue,
                 None => {
                     if planned.txn.writes.contains_key(&to) || self.is_taken(&to).await? {
                         continue;

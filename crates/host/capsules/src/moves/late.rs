@@ -1,5 +1,7 @@
-//! Refuses the upload of a preview or an XMP file whose photo has been hidden. The uploader may have no access to the
-//! private folder, so the file cannot follow.
+//! Deals with uploads at the old path of a hidden photo.
+//!
+//! Its preview or XMP file is refused: the uploader may have no access to the private folder, so the file cannot
+//! follow. The photo itself may come back, and deleting it then hides it again.
 
 use crate::{Capsules, Change, keys::Keys, path::composed, put::Target};
 use althing_media_kinds::MediaKind;
@@ -67,14 +69,36 @@ impl Capsules {
         }
         // The trash writes the marks, and the move may have happened a moment ago, on another node.
         self.trash.fill(Freshness::Linearizable).await?;
-        let keys = Arc::clone(&companion.keys);
+        let Some(hidden_at) = self.hidden_at(&companion.keys, photo).await? else {
+            return Ok(false);
+        };
+        let present = self.paths_starting_with(context, photo).await?;
+        let is_reused = present.iter().any(|path| references(path).contains(&photo));
+        Ok(!is_reused && self.would_hide(&companion.path, &hidden_at)?)
+    }
+
+    /// If the photo at `path` was hidden earlier and has been uploaded again, notes the hidden one as its private copy,
+    /// and returns that path. rclone moves such a file by deleting it, since the destination has the same content.
+    pub(super) async fn earlier_hidden_copy(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+    ) -> Result<Option<String>> {
+        let Some(file) = self.records.fetch(Freshness::Local, path).await? else { return Ok(None) };
+        let Some(hidden_at) = self.hidden_at(&file.keys, path).await? else { return Ok(None) };
+        let Some(twin) = self.records.fetch(Freshness::Local, &hidden_at).await? else {
+            return Ok(None);
+        };
+        Ok(self.adopt_private_twin(context, &file, &twin).await?.then_some(hidden_at))
+    }
+
+    /// Returns the private path to which `photo` was last moved.
+    async fn hidden_at(self: &Arc<Self>, keys: &Arc<Keys>, photo: &str) -> Result<Option<String>> {
+        let keys = Arc::clone(keys);
         let key = key(&keys, photo);
         let mark = self.inspect(Freshness::Local, move |_, view| {
             kv::get(view, &key)?.map_or(Ok(None), |it| keys.unseal(key.as_bytes(), &it.value))
         });
-        let Some(hidden_at) = mark.await? else { return Ok(false) };
-        let present = self.paths_starting_with(context, photo).await?;
-        let is_reused = present.iter().any(|path| references(path).contains(&photo));
-        Ok(!is_reused && self.would_hide(&companion.path, &String::from_utf8_lossy(&hidden_at))?)
+        Ok(mark.await?.map(|path| String::from_utf8_lossy(&path).into_owned()))
     }
 }

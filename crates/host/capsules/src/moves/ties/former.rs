@@ -19,6 +19,7 @@ use std::{
 use uuid::Uuid;
 
 /// A file that was named like a companion of a photo, before one of them moved.
+#[derive(Clone)]
 pub struct FormerCompanion {
     /// The photo's path at that time.
     pub photo_then: String,
@@ -118,6 +119,7 @@ impl Capsules {
                 found.extend(self.trace_companion(view, finder, photo, &note.photo, file)?);
             }
         }
+        found.extend(self.backups_of(view, &found)?);
         found.retain(|file| !copies.iter().any(|copy| finder.is_named_after(copy, &file.path)));
         Ok(found)
     }
@@ -174,6 +176,19 @@ impl Capsules {
             }
         }
         Ok(found)
+    }
+
+    /// Finds what editors have left beside the sidecars among `files`. Blocks.
+    fn backups_of(&self, view: &View, files: &[FormerCompanion]) -> Result<Vec<FormerCompanion>> {
+        let mut backups = Vec::new();
+        for file in files.iter().filter(|file| !file.is_namesake()) {
+            for path in litter::version_paths(&file.path) {
+                if self.find(view, &path)?.is_some() {
+                    backups.push(FormerCompanion { path, ..file.clone() });
+                }
+            }
+        }
+        Ok(backups)
     }
 
     /// Returns the present paths of the later versions of the `noted` companion. Blocks.

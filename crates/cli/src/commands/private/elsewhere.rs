@@ -3,7 +3,10 @@
 use super::slips::{has, own};
 use crate::{context::Remote, prelude::*};
 use althing_capsules::api::{CAPSULE_LIST, ListInput};
-use althing_media::api::{CopiesInput, MEDIA_COPIES};
+use althing_media::{
+    MediaKind,
+    api::{CopiesInput, MEDIA_COPIES},
+};
 use althing_protocol::Cause;
 use std::collections::BTreeSet;
 
@@ -29,6 +32,7 @@ struct Elsewhere {
     namesakes: BTreeSet<String>,
     companions: BTreeSet<String>,
     is_one_file: bool,
+    has_gaps: bool,
 }
 
 /// Returns the notes for the file or folder at `path`.
@@ -49,6 +53,7 @@ pub(super) async fn notes(remote: &Remote, path: &str, hiding: Hiding) -> Vec<St
     if hiding == Hiding::ByMove {
         notes.extend(named(&format!("{companion} goes along"), &found.companions));
     }
+    notes.extend(found.has_gaps.then(|| "not all folders could be searched for copies".into()));
     // An older node lacks the search, and a caller without rights is refused later.
     let failure =
         failure.filter(|error| !error.is(Cause::UnknownOperation) && error.kind != Kind::Denied);
@@ -73,11 +78,15 @@ impl Elsewhere {
         let mut input = ListInput { prefix: path.into(), recursive: true, limit, after: None };
         loop {
             let page = remote.send(CAPSULE_LIST, &input).await?;
-            let files = page.capsules.into_iter().map(|file| file.path);
-            let paths = Vec::from_iter(files.filter(|it| has(path, it) && !it.ends_with('/')));
+            let photos = page.capsules.into_iter().filter(|file| {
+                has(path, &file.path) && MediaKind::of(&file.path, &file.content_type).is_some()
+            });
+            let paths =
+                Vec::from_iter(photos.map(|file| file.path).filter(|it| !it.ends_with('/')));
             self.is_one_file |= paths == [path];
             if !paths.is_empty() {
                 let found = remote.send(MEDIA_COPIES, &CopiesInput { paths }).await?;
+                self.has_gaps |= !found.complete;
                 self.copies.extend(found.paths.into_iter().filter(is_open));
                 self.namesakes.extend(found.namesakes.into_iter().filter(is_open));
                 self.companions.extend(found.companions.into_iter().filter(is_open));

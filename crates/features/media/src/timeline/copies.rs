@@ -13,7 +13,10 @@ use crate::{
 use althing_capsules::{FilePath, FolderPath, limits::PAGE_ITEMS_MAX, need};
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
-use althing_realm::access::{ReadCheck, Visible};
+use althing_realm::{
+    Freshness,
+    access::{ReadCheck, Visible},
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -48,6 +51,9 @@ pub(crate) async fn find(
     input: CopiesInput,
 ) -> Result<Copies> {
     within("number of paths", input.paths.len(), 1..=PAGE_ITEMS_MAX)?;
+    // Wait for a fresh state once, not for each path.
+    media.capsules.realm().view(context.read).await?;
+    let context = Context { read: Freshness::Local, ..context };
     let mut asked = BTreeSet::new();
     let mut found = Vec::new();
     for path in &input.paths {

@@ -21,6 +21,7 @@ const EMPTY = {
   did: "Permanently deleted",
   left: "kept for snapshots",
 } as const;
+const PRIVATE = "that went to a private folder. Restore one by itself to show it to others again.";
 
 export function TrashPage({ folder }: { folder: string }) {
   const { sending, send } = useSender();
@@ -31,16 +32,19 @@ export function TrashPage({ folder }: { folder: string }) {
     setProgress("");
     let done = 0;
     let skipped = 0;
+    let hidden = 0;
     let after: string | null = null;
     do {
       const step: TrashStep | null = await send(operation, { path: folder, after });
       if (step === null) return;
       done += step.capsules;
       skipped += step.skipped;
+      hidden += step.hidden ?? 0;
       after = step.next ?? null;
       const rest = skipped > 0 ? ` ${count(skipped, "file")} ${left}.` : "";
+      const withheld = hidden > 0 ? ` Left out ${count(hidden, "file")} ${PRIVATE}` : "";
       setProgress(
-        `${did} ${count(done, "file")}${after ? " so far. Keep this page open" : ""}.${rest}`,
+        `${did} ${count(done, "file")}${after ? " so far. Keep this page open" : ""}.${rest}${withheld}`,
       );
     } while (after !== null);
   };

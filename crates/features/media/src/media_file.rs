@@ -58,12 +58,7 @@ impl MediaFile {
                 DateSource::FileTime | DateSource::UploadTime => Certainty::Guessed,
             },
             is_pending: item.pending,
-            evidence: Evidence {
-                is_read: dates.is_current(),
-                content_id: dates.capture.content_id,
-                taken: dates.capture.taken,
-                duration_ms: dates.capture.duration_ms,
-            },
+            evidence: Evidence::from(dates),
         }))
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! A shared name is not enough, because cameras restart their counters.
 
-use crate::{MediaKind, media_file::MediaFile};
+use crate::{MediaKind, dates::Dates, media_file::MediaFile};
+use althing_capsules::{FileFacts, moves::Kinship};
 use althing_models_wire::Moment;
 use chrono::TimeDelta;
 use std::{collections::HashMap, sync::Arc};
@@ -22,6 +23,24 @@ pub(crate) struct Evidence {
     pub(crate) content_id: Option<String>,
     pub(crate) taken: Option<Moment>,
     pub(crate) duration_ms: Option<u64>,
+}
+
+impl From<Dates> for Evidence {
+    fn from(dates: Dates) -> Self {
+        Self {
+            is_read: dates.is_current(),
+            content_id: dates.capture.content_id,
+            taken: dates.capture.taken,
+            duration_ms: dates.capture.duration_ms,
+        }
+    }
+}
+
+impl Evidence {
+    /// Unreadable dates count as unread, because they must not stop the trash. Blocks.
+    fn among(facts: FileFacts) -> Self {
+        Dates::among(facts).ok().flatten().unwrap_or_default().into()
+    }
 }
 
 /// Maps the path of each Live Photo among `files` to its video. A video belongs to the first matching picture only, so
@@ -68,13 +87,39 @@ pub(crate) fn are_raw_twins(one: &MediaFile, other: &MediaFile) -> bool {
 
 /// Whether `other` is the raw twin or the Live Photo video of `photo`, if they ever had the same name.
 pub(crate) fn belongs_to_shot(photo: &MediaFile, other: &MediaFile) -> bool {
-    match (photo.kind, other.kind) {
-        (MediaKind::Picture, MediaKind::Video) => is_pair(&photo.evidence, &other.evidence),
+    is_part(photo.kind, &photo.evidence, other.kind, &other.evidence)
+}
+
+fn is_part(photo_kind: MediaKind, photo: &Evidence, kind: MediaKind, other: &Evidence) -> bool {
+    match (photo_kind, kind) {
+        (MediaKind::Picture, MediaKind::Video) => is_pair(photo, other),
         (MediaKind::Picture, MediaKind::Raw) | (MediaKind::Raw, MediaKind::Picture) => {
-            let times = photo.evidence.taken.zip(other.evidence.taken);
-            times.is_some_and(|(one, other)| coincide(one, other))
+            photo.taken.zip(other.taken).is_some_and(|(one, other)| coincide(one, other))
         }
         _ => false,
+    }
+}
+
+/// Whether `namesake` is or may be the raw twin or the Live Photo video of `photo`, going by the stored dates. Blocks.
+pub(crate) fn kinship(photo: FileFacts, namesake: FileFacts) -> Option<Kinship> {
+    if stem(photo.path) != stem(namesake.path) || !may_follow(photo.path, namesake.path) {
+        return None;
+    }
+    let (photo_kind, kind) =
+        MediaKind::of_name(photo.path).zip(MediaKind::of_name(namesake.path))?;
+    let [photo, namesake] = [photo, namesake].map(Evidence::among);
+    if is_part(photo_kind, &photo, kind, &namesake) {
+        return Some(Kinship::Proven);
+    }
+    (!photo.is_read || !namesake.is_read).then_some(Kinship::Unchecked)
+}
+
+/// Whether the stored dates show that two files are of different shots. Blocks.
+pub(crate) fn are_different_shots(one: FileFacts, other: FileFacts) -> bool {
+    let [one, other] = [one, other].map(Evidence::among);
+    match one.content_id.zip(other.content_id) {
+        Some((one, other)) => one != other,
+        None => one.taken.zip(other.taken).is_some_and(|(one, other)| !coincide(one, other)),
     }
 }
 

@@ -86,7 +86,7 @@ pub use archived::{Archived, Wanted};
 pub use capsules::{Capsules, Options};
 pub use change::Change;
 pub use contents::{GET_KEYS, Outside, Supplier};
-pub use derive::{CacheRoom, Measure};
+pub use derive::{CacheRoom, FileFacts, Measure};
 pub use get::{Capsule, Found, WHOLE, download};
 pub use keys::{unwrap_key, wrap_key};
 pub use layout::{Layout, Stripe};

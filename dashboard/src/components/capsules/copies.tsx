@@ -10,6 +10,8 @@ export interface Copies {
   paths: string[];
   /** Files with similar names, which may show the same shots. */
   namesakes: string[];
+  /** Files in other places that a move into a private folder takes along. */
+  companions: string[];
   isComplete: boolean;
 }
 
@@ -20,12 +22,12 @@ export function OtherCopies({ copies }: { copies: Copies | null }) {
   if (paths.length === 0 && namesakes.length === 0 && isComplete) return null;
   return (
     <div class="copies">
-      <Staying
+      <Named
         paths={paths}
         one="other copy stays where it is"
         many="other copies stay where they are"
       />
-      <Staying
+      <Named
         paths={namesakes}
         one="file with a similar name stays where it is"
         many="files with similar names stay where they are"
@@ -35,7 +37,21 @@ export function OtherCopies({ copies }: { copies: Copies | null }) {
   );
 }
 
-function Staying({ paths, one, many }: { paths: string[]; one: string; many: string }) {
+/** Names the files that would move although nobody has selected them. */
+export function DistantCompanions({ copies }: { copies: Copies | null }) {
+  if (copies === null || copies.companions.length === 0) return null;
+  return (
+    <div class="copies">
+      <Named
+        paths={copies.companions}
+        one="related file goes along into a private folder"
+        many="related files go along into a private folder"
+      />
+    </div>
+  );
+}
+
+function Named({ paths, one, many }: { paths: string[]; one: string; many: string }) {
   if (paths.length === 0) return null;
   return (
     <>
@@ -57,17 +73,20 @@ export async function copiesOf(files: { path: string }[]): Promise<Copies> {
   const chosen = files.filter(isMedia).map(({ path }) => path);
   const copies = new Set<string>();
   const namesakes = new Set<string>();
+  const companions = new Set<string>();
   let isComplete = true;
   for (let at = 0; at < chosen.length; at += PAGE_ITEMS) {
     const paths = chosen.slice(at, at + PAGE_ITEMS);
     const found = await call("query:media.copies.v1", { paths }).catch(() => null);
     for (const path of found?.paths ?? []) copies.add(path);
     for (const path of found?.namesakes ?? []) namesakes.add(path);
+    for (const path of found?.companions ?? []) companions.add(path);
     isComplete &&= found?.complete === true;
   }
   for (const path of chosen) {
     copies.delete(path);
     namesakes.delete(path);
+    companions.delete(path);
   }
-  return { paths: [...copies], namesakes: [...namesakes], isComplete };
+  return { paths: [...copies], namesakes: [...namesakes], companions: [...companions], isComplete };
 }

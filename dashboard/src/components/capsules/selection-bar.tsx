@@ -7,7 +7,7 @@ import { commonFolder, isFolder } from "../../capsules/path.ts";
 import type { Selection } from "../../capsules/selection.ts";
 import { useLoaded } from "../../loaded.ts";
 import { number } from "../../words.ts";
-import { copiesOf, OtherCopies } from "./copies.tsx";
+import { copiesOf, DistantCompanions, OtherCopies } from "./copies.tsx";
 import { Download } from "./download.tsx";
 import { type Task, TaskForm } from "./task-form.tsx";
 
@@ -101,6 +101,7 @@ export function Sheet({ close, ...props }: { task: Task; choice: Choice; close: 
   return (
     <dialog ref={dialog} class="task" aria-label={`${props.task} the selection`} onClose={close}>
       {leavesCopies && !(copies instanceof Error) && <OtherCopies copies={copies} />}
+      {moves && !(copies instanceof Error) && <DistantCompanions copies={copies} />}
       {(copies !== null || !leavesCopies) && (
         <TaskForm {...props} close={() => dialog.current?.close()} />
       )}

@@ -133,6 +133,26 @@ export function viewing(family: Family): void {
     );
   });
 
+  test("hiding names a sidecar elsewhere, and restoring the folder leaves the photo private", async (t) => {
+    await family.put("/apart/a.jpg", placeAt("2012:12:12 12:12:12"));
+    await family.put("/apart/a.jpg", placeAt("2013:12:12 12:12:12"));
+    await family.put("/apart/._a.jpg", "attributes");
+    await family.node.run("file", "mv", "/apart/a.jpg", "/apart/best/");
+    const page = await family.phoneOf("ann", t, "#/files/apart/best/");
+    for (const button of ["Select", "Select all", "Move…"]) await press(page, button);
+    await page.getByText("1 related file goes along").waitFor();
+    await page.getByRole("link", { name: "/apart/._a.jpg" }).waitFor();
+    await checkPage(page);
+    await page.getByLabel("Name of a subfolder").fill("/home/ann/apart");
+    await press(page, "Move 1 file");
+    await page.getByText("Moved 2 files.").waitFor();
+
+    const trash = await family.phoneOf("ann", t, "#/trash/apart/");
+    await press(trash, "Restore all deleted files");
+    await trash.getByText("Left out 1 file that went to a private folder.").waitFor();
+    assert.deepEqual(await family.tree("/apart/"), []);
+  });
+
   test("an unrelated write fetches no tiles", async (t) => {
     await family.put("/calm/a.jpg", PHOTO);
     const page = await family.phoneOf("ben", t, "#/timeline/calm/");

@@ -153,6 +153,11 @@ impl Summary {
         lines.join("\n")
     }
 
+    /// Whether files have failed, and none was done.
+    pub(crate) fn has_only_failures(&self) -> bool {
+        self.capsules == 0 && !self.failures.is_empty()
+    }
+
     /// The number of files that were done or have failed.
     pub(crate) fn tried(&self) -> u64 {
         self.capsules + self.failures.len() as u64

@@ -50,7 +50,9 @@ pub(super) async fn run(context: &Context, args: &MoveArgs) -> Outcome {
     let summary = move_all(&remote, &batch, input).await?;
     notes.extend(ended_link_notes(&remote, &route, links).await.unwrap_or_default());
     let outcome = batch.finish("moved", &summary, summary.tried());
-    notes.iter().for_each(|note| context.out.note(&printable(note)));
+    if !summary.has_only_failures() {
+        notes.iter().for_each(|note| context.out.note(&printable(note)));
+    }
     outcome
 }
 

@@ -37,6 +37,9 @@ pub(crate) struct Undelete {
     /// Also undo overwrites; the current versions go to the trash
     #[arg(long)]
     replace: bool,
+    /// For a folder, also bring back the files that have become private; its readers then see them again
+    #[arg(long)]
+    widen: bool,
     /// This version of a file, as `althing file versions` shows it
     #[arg(long, group = "choice", value_parser = NonEmptyStringValueParser::new())]
     id: Option<String>,
@@ -131,6 +134,7 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
     let step = |after| UndeleteInput {
         path: path.clone(),
         replace: args.replace,
+        widen: args.widen,
         version: args.id.clone(),
         since_us: args.since.map(|span| now.saturating_sub(span).as_micros() as u64),
         snapshot: args.snapshot.clone(),
@@ -142,21 +146,31 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
         "skipped {} with newer content; to undo overwrites too, add --replace",
         counted(done.skipped, "path")
     );
+    let hidden = format!(
+        "left out {} that went to a private folder; to show such files to others again, add --widen",
+        counted(done.hidden, "file")
+    );
+    let kinds = [(skipped, done.skipped, &done.taken), (hidden, done.hidden, &done.hidden_paths)];
+    let left_out = kinds.iter().filter(|(_, count, _)| *count > 0);
     match done {
-        TrashStep { capsules: 0, skipped: 0, .. } => Err(Error::not_found(format!(
+        TrashStep { capsules: 0, skipped: 0, hidden: 0, .. } => Err(Error::not_found(format!(
             "{path}: there is nothing here to bring back; see `althing file list --deleted`. An older file may be \
              in a snapshot (--snapshot) or in a backup (`althing restore --path`). If it was deleted before \
              you got access, only an owner can see it. If it is in a private folder now, only the holders can. If \
              the file that replaced it was hidden, an owner can bring it back by its full path"
         ))
         .into()),
-        TrashStep { capsules: 0, .. } => Err(Error::conflict(format!("{path}: {skipped}")).into()),
+        TrashStep { capsules: 0, .. } => {
+            let reasons = Vec::from_iter(left_out.map(|(reason, ..)| reason.as_str()));
+            Err(Error::conflict(format!("{path}: {}", reasons.join(". Also "))).into())
+        }
         _ => context.out.show(&done, || {
             let count = counted(done.capsules, "file");
             let size = size(done.bytes);
             let back = format!("brought back {count}, {size}{}", named(&done.paths, done.capsules));
-            let taken = named(&done.taken, done.skipped);
-            if done.skipped == 0 { back } else { format!("{back}\n{skipped}{taken}") }
+            left_out.fold(back, |text, (reason, count, paths)| {
+                format!("{text}\n{reason}{}", named(paths, *count))
+            })
         }),
     }
 }
@@ -248,6 +262,8 @@ async fn steps<I: Serialize + JsonSchema>(
         sum.skipped += step.skipped;
         sum.paths.extend(step.paths);
         sum.taken.extend(step.taken);
+        sum.hidden += step.hidden;
+        sum.hidden_paths.extend(step.hidden_paths);
         sum.spared.extend(step.spared);
         sum.earlier_paths.extend(step.earlier_paths);
         let Some(next) = step.next else { return Ok(sum) };

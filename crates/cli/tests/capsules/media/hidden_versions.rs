@@ -26,6 +26,25 @@ fn earlier_versions_are_hidden_by_a_move_but_not_by_a_private_copy() {
 }
 
 #[test]
+fn restoring_a_folder_leaves_out_what_its_holder_has_hidden() {
+    let house = household();
+    put_all(&house, "/nas", &["copied.jpg", "edited.jpg", "edited.xmp", "lost.jpg"]);
+    house.put("/nas/edited.jpg", "cropped");
+    house.says("file rm /nas/edited.xmp");
+    house.says("file rm /nas/lost.jpg");
+    house.says(&format!("{ANN} file mv /nas/edited.jpg /home/ann/"));
+    house.says(&format!("{ANN} file cp /nas/copied.jpg /home/ann/"));
+    house.says(&format!("{ANN} file rm /nas/copied.jpg"));
+
+    house.ends(&format!("{ANN} file undelete /nas"), 0, "left out 3 files");
+    assert_eq!(house.paths("/nas/"), ["/nas/lost.jpg"]);
+    house.ends(&format!("{ANN} file undelete /nas"), 5, "add --widen");
+    house.ends("file undelete /nas --widen", 3, "nothing here to bring back");
+    house.ends(&format!("{ANN} file undelete /nas/copied.jpg"), 0, "1 file");
+    house.ends(&format!("{ANN} file undelete /nas --widen"), 0, "2 files");
+}
+
+#[test]
 fn versions_from_before_a_rename_are_hidden_too() {
     let house = household();
     house.put("/nas/a.jpg", "first");
@@ -36,7 +55,7 @@ fn versions_from_before_a_rename_are_hidden_too() {
     house.says("file mv /album/b.jpg /album/c.jpg");
     house.says(&format!("{ANN} file mv /album/c.jpg /home/ann/"));
     assert!(!house.says("file list --deleted").contains(".jpg"));
-    house.says(&format!("{ANN} file undelete /album"));
+    house.says(&format!("{ANN} file undelete /album --widen"));
     assert_eq!(house.bytes("file get /album/a.jpg"), b"first");
     assert_eq!(house.bytes("file get /album/b.jpg"), b"second");
 }
@@ -138,7 +157,7 @@ fn deleted_companions_are_hidden_with_their_photo() {
     assert_eq!(house.paths("/"), shared.map(|name| format!("/nas/{name}")));
     assert_eq!(house.bytes("file get /nas/a.xmp"), b"of another photo");
     house.says("file undelete /nas/a.dng");
-    house.says(&format!("{ANN} file undelete /trip"));
+    house.says(&format!("{ANN} file undelete /trip --widen"));
     assert_eq!(house.bytes("file get /trip/@eaDir/b.jpg/XL.jpg"), b"preview");
 }
 

@@ -2,9 +2,11 @@
 
 mod corrections;
 mod dates;
+mod edited;
 mod following;
 mod hidden_versions;
 mod hiding;
+mod named;
 mod thumbnails;
 mod timeline;
 

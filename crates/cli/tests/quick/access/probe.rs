@@ -134,7 +134,8 @@ impl Probe<'_> {
     pub(super) fn undelete(&mut self) {
         for path in self.lost.clone() {
             for snapshot in self.snapshots.iter().map(Some).chain([None]) {
-                self.call("action:trash.undelete.v1", json!({"path": path, "snapshot": snapshot}));
+                let input = json!({"path": path, "snapshot": snapshot, "widen": true});
+                self.call("action:trash.undelete.v1", input);
             }
             self.http(&format!("GET /v1/capsules{path}"), "", "");
         }

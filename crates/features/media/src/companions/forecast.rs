@@ -98,16 +98,14 @@ impl Forecast {
         }
         let paths = candidates.iter().flat_map(|it| [it.photo.to_owned(), it.namesake.clone()]);
         let paths = Vec::from_iter(BTreeSet::from_iter(paths));
-        // If they cannot be read, hiding is refused, so they neither follow nor stay.
+        // Without their dates, a move is refused, and a folder that becomes private leaves them open.
         let _ = dates::read_now(media, &paths).await;
         let files = describe(media, context, paths).await?;
         let read: HashMap<_, _> =
             files.iter().filter(|it| it.evidence.is_read).map(|it| (&*it.path, it)).collect();
         for Candidate { photo, namesake } in candidates {
-            let Some((one, other)) = read.get(photo).zip(read.get(namesake.as_str())) else {
-                continue;
-            };
-            if pair::belongs_to_shot(one, other) {
+            let both = read.get(photo).zip(read.get(namesake.as_str()));
+            if both.is_some_and(|(one, other)| pair::belongs_to_shot(one, other)) {
                 self.add_part(media, context, photo, &namesake).await?;
             } else {
                 self.staying.insert(namesake);

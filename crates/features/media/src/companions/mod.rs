@@ -11,7 +11,7 @@ pub(crate) use names::preview_folder;
 
 use crate::{Media, MediaKind, dates, media_file::MediaFile, pair};
 use althing_capsules::{
-    Change, FilePath,
+    Change, FileFacts, FilePath,
     limits::PAGE_ITEMS_MAX,
     moves::{CompanionFinder, FormerCompanion, Kinship, Route, Tie},
     need,
@@ -100,6 +100,14 @@ impl CompanionFinder for Media {
 
     fn ties<'a>(&'a self, context: &'a Context, path: &'a str) -> BoxFuture<'a, Result<Vec<Tie>>> {
         ties(self, context, path).boxed()
+    }
+
+    fn kinship(&self, photo: FileFacts, namesake: FileFacts) -> Option<Kinship> {
+        pair::kinship(photo, namesake)
+    }
+
+    fn are_different_shots(&self, one: FileFacts, other: FileFacts) -> bool {
+        pair::are_different_shots(one, other)
     }
 
     fn name_prefixes(&self, photo: &str) -> Vec<String> {

@@ -15,7 +15,7 @@ pub(crate) use name::date_in_name;
 pub(crate) use on_demand::read_now;
 pub use xmp::{XMP_SUFFIXES, xmp_paths};
 
-use althing_capsules::Found;
+use althing_capsules::{FileFacts, Found};
 use althing_context::records::{self, Record};
 use althing_models_wire::{Capture, Moment};
 use althing_protocol::Result;
@@ -51,15 +51,20 @@ impl Record for Dates {
 impl Dates {
     /// Returns the stored dates, or `None` if not yet extracted. Blocks.
     pub(crate) fn get(view: &View, found: &Found) -> Result<Option<Self>> {
-        match Self::in_fact(view, found, &found.fact_of_copy(FACT))? {
-            None => Self::in_fact(view, found, FACT),
+        Self::among(found.facts(view))
+    }
+
+    /// Like [`Self::get`], for any version of a file. Blocks.
+    pub(crate) fn among(facts: FileFacts) -> Result<Option<Self>> {
+        match Self::in_fact(facts, &facts.name_for_copy(FACT))? {
+            None => Self::in_fact(facts, FACT),
             own => Ok(own),
         }
     }
 
     /// Dates are derived data, so a corrupt record counts as missing and is rebuilt.
-    fn in_fact(view: &View, found: &Found, fact: &str) -> Result<Option<Self>> {
-        Ok(found.fact(view, fact)?.and_then(|value| records::decode(&value).ok()))
+    fn in_fact(facts: FileFacts, name: &str) -> Result<Option<Self>> {
+        Ok(facts.get(name)?.and_then(|value| records::decode(&value).ok()))
     }
 
     pub(crate) fn is_current(&self) -> bool {

@@ -55,8 +55,8 @@ impl Unread {
             return Ok(None);
         }
         // A companion must not change the date of a copy in another folder, which may have other readers and writers.
-        let own_fact = found.fact_of_copy(FACT);
-        let differs_from_copies = found.fact(view, &own_fact)?.is_some()
+        let own_fact = found.facts(view).name_for_copy(FACT);
+        let differs_from_copies = found.facts(view).get(&own_fact)?.is_some()
             || (!companions.is_empty() && capsules.has_copies(&found));
         let fact = if differs_from_copies { own_fact } else { FACT.into() };
         Ok(Some(Self { found, size: file.size, fact, known, json_files, xmp_files, companions }))

@@ -28,7 +28,7 @@ impl Subject {
 
     /// Returns `None` if `xmp` has not dated a picture yet. Blocks.
     pub(super) fn of(view: &View, xmp: &Found) -> Result<Option<Self>> {
-        Ok(xmp.fact(view, FACT)?.and_then(|value| records::decode(&value).ok()))
+        Ok(xmp.facts(view).get(FACT)?.and_then(|value| records::decode(&value).ok()))
     }
 
     pub(super) fn note(&self, xmp: &Found) -> Result<Change> {

@@ -3,7 +3,7 @@
 //! Facts are keyed by capsule UUID rather than path, so they survive copying, moving and trashing, and nodes need no
 //! grant in private folders. This module does not check grants.
 
-use crate::{Body, Capsules, Change, Found, path, records::Records};
+use crate::{Body, Capsules, Change, Found, keys::Keys, path, records::Records};
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, blocking_with, kv};
 use std::{
@@ -20,11 +20,35 @@ pub(crate) fn fact_key(id: Uuid, name: &str) -> String {
     format!("{FACTS}{id}/{name}")
 }
 
-impl Found {
+/// The facts of one version of a file, which may be in the trash.
+#[derive(Clone, Copy)]
+pub struct FileFacts<'a> {
+    pub(crate) view: &'a View,
+    pub(crate) keys: &'a Keys,
+    pub(crate) id: Uuid,
+    /// Where the version is, or was.
+    pub path: &'a str,
+}
+
+impl FileFacts<'_> {
     /// Returns the extracted metadata value `name`, if one is stored. Blocks.
-    pub fn fact(&self, view: &View, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        let key = self.fact_key(name);
-        kv::get(view, &key)?.map_or(Ok(None), |it| self.keys.unseal(key.as_bytes(), &it.value))
+    pub fn get(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        let key = fact_key(self.id, name);
+        let stored = kv::get(self.view, &key)?;
+        stored.map_or(Ok(None), |it| self.keys.unseal(key.as_bytes(), &it.value))
+    }
+
+    /// Returns a variant of the fact `name` that copies at other paths do not share. It does not reveal the path.
+    pub fn name_for_copy(&self, name: &str) -> String {
+        let copy = [self.id.as_bytes(), self.path.as_bytes()].concat();
+        format!("{name}-{:.32}", self.keys.hash("fact of a copy", &copy).to_string())
+    }
+}
+
+impl Found {
+    /// Returns this version's facts, as `view` has them.
+    pub fn facts<'a>(&'a self, view: &'a View) -> FileFacts<'a> {
+        FileFacts { view, keys: &self.keys, id: self.record.details.id, path: &self.path }
     }
 
     /// Builds a change that stores an extracted metadata value, for [`Capsules::commit_as_node`].
@@ -33,30 +57,21 @@ impl Found {
         Ok(Change::default().put(&key, self.keys.seal(key.as_bytes(), value)?))
     }
 
-    /// Returns a variant of the fact `name` that copies at other paths do not share. It does not reveal the path.
-    pub fn fact_of_copy(&self, name: &str) -> String {
-        format!("{name}{}", self.copy_suffix(&self.path))
-    }
-
     /// Builds a change that gives this copy's own facts to a new copy at `to`. Blocks.
     pub(crate) fn facts_for_copy(&self, view: &View, to: &str) -> Result<Change> {
         let prefix = self.fact_key("");
-        let suffix = self.copy_suffix(&self.path);
+        let suffix = self.facts(view).name_for_copy("");
+        let copy = FileFacts { path: to, ..self.facts(view) };
         let mut changes = Vec::new();
         kv::each(view, &prefix, None, |key, stored| {
             if let Some(name) = String::from_utf8_lossy(&key[prefix.len()..]).strip_suffix(&suffix)
                 && let Some(value) = self.keys.unseal(&key, &stored.value)?
             {
-                changes.push(self.note_fact(&format!("{name}{}", self.copy_suffix(to)), &value)?);
+                changes.push(self.note_fact(&copy.name_for_copy(name), &value)?);
             }
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(changes.into_iter().fold(Change::default(), Change::and))
-    }
-
-    fn copy_suffix(&self, path: &str) -> String {
-        let copy = [self.record.details.id.as_bytes(), path.as_bytes()].concat();
-        format!("-{:.32}", self.keys.hash("fact of a copy", &copy).to_string())
     }
 
     fn fact_key(&self, name: &str) -> String {

@@ -20,6 +20,7 @@ mod written;
 
 pub use cache::CacheRoom;
 pub(crate) use chains::Chains;
+pub use facts::FileFacts;
 pub(crate) use facts::fact_key;
 pub use measure::Measure;
 pub(crate) use measure::Measured;

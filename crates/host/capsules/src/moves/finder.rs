@@ -1,12 +1,12 @@
 //! The search for a photo's companions. It ignores the caller's rights: a preview gives a photo away, whoever hid it.
 
-use super::{Route, Tie};
-use crate::{Capsules, Change, Selection, attached, limits::PAGE_ITEMS_MAX, mount};
+use super::{Kinship, Route, Tie};
+use crate::{Capsules, Change, FileFacts, Selection, attached, limits::PAGE_ITEMS_MAX, mount};
 use althing_operations::Context;
 use althing_protocol::{Kind, Result};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 
 /// Knows which files would give a hidden photo away.
 pub trait CompanionFinder: Send + Sync {
@@ -35,6 +35,12 @@ pub trait CompanionFinder: Send + Sync {
     /// Returns the ties that a new name for the photo at `path` would cut. Reads no content.
     fn ties<'a>(&'a self, context: &'a Context, path: &'a str) -> BoxFuture<'a, Result<Vec<Tie>>>;
 
+    /// Whether `namesake` is or may be the raw twin or the video of `photo`. Reads no content. Blocks.
+    fn kinship(&self, photo: FileFacts, namesake: FileFacts) -> Option<Kinship>;
+
+    /// Whether two files are known to be of different shots. Reads no content. Blocks.
+    fn are_different_shots(&self, one: FileFacts, other: FileFacts) -> bool;
+
     /// Returns the prefixes below which all companions of `photo` lie.
     fn name_prefixes(&self, photo: &str) -> Vec<String>;
 
@@ -52,7 +58,26 @@ pub trait CompanionFinder: Send + Sync {
     fn keep_id(&self, companion: Route) -> BoxFuture<'_, Result<Change>>;
 }
 
+/// Holds the finder once the media feature has started.
+#[derive(Default)]
+pub(crate) struct AttachedFinder(OnceLock<Weak<dyn CompanionFinder>>);
+
+impl AttachedFinder {
+    pub(crate) fn get(&self) -> Option<Arc<dyn CompanionFinder>> {
+        self.0.get().and_then(Weak::upgrade)
+    }
+}
+
 impl Capsules {
+    /// Registers the finder of companions. Without one, files move alone.
+    pub fn attach_companion_finder(&self, finder: Weak<dyn CompanionFinder>) {
+        self.trash.finder.0.get_or_init(|| finder);
+    }
+
+    pub(crate) fn finder(&self) -> Option<Arc<dyn CompanionFinder>> {
+        self.trash.finder.get()
+    }
+
     /// Returns the first 1,000 file paths that start with `prefix`. The caller may not be allowed to see them.
     pub async fn paths_starting_with(
         self: &Arc<Self>,

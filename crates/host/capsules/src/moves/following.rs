@@ -12,7 +12,7 @@ use althing_realm::Freshness;
 impl FileMove {
     /// Keeps the caller's parallel moves of a photo and of its companions apart. Other moves do not wait.
     pub(super) async fn wait_for_related_moves(&mut self) {
-        let (Some(route), Some(finder)) = (&self.route, self.capsules.hiding.finder()) else {
+        let (Some(route), Some(finder)) = (&self.route, self.capsules.finder()) else {
             return;
         };
         if self.turn.is_some() {
@@ -30,7 +30,7 @@ impl FileMove {
     pub(super) async fn with_followers(&self, change: Change) -> Result<Accompanied> {
         let Self { capsules, route, .. } = self;
         let mut all = self.with_companions(change).await?;
-        let (Some(photo), Some(finder)) = (route, capsules.hiding.finder()) else { return Ok(all) };
+        let (Some(photo), Some(finder)) = (route, capsules.finder()) else { return Ok(all) };
         if !capsules.would_hide(&photo.from, &photo.to)?
             && let Err(error) = self.add_followers(&*finder, photo, &mut all).await
         {

@@ -15,10 +15,7 @@ use althing_protocol::{Error, PublicKey, Result, SYS, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, access::is_private, kv};
 use futures::{FutureExt, future::BoxFuture};
 use parking_lot::Mutex;
-use std::{
-    collections::HashMap,
-    sync::{Arc, OnceLock, Weak},
-};
+use std::{collections::HashMap, sync::Arc};
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 
 /// The highest number that is tried for a companion whose name is taken.
@@ -27,7 +24,6 @@ const NUMBER_MAX: usize = 100;
 /// What a node keeps in memory about moves into private folders.
 #[derive(Default)]
 pub(crate) struct HidingState {
-    finder: OnceLock<Weak<dyn CompanionFinder>>,
     /// A caller's parallel requests take turns, or those for a photo and for its preview would conflict.
     turns: Mutex<HashMap<PublicKey, Arc<RwLock<()>>>>,
     /// By the companion's old path.
@@ -35,10 +31,6 @@ pub(crate) struct HidingState {
 }
 
 impl HidingState {
-    pub(crate) fn finder(&self) -> Option<Arc<dyn CompanionFinder>> {
-        self.finder.get().and_then(Weak::upgrade)
-    }
-
     pub(super) fn turn_of(&self, caller: PublicKey) -> Arc<RwLock<()>> {
         let mut turns = self.turns.lock();
         turns.retain(|_, turn| Arc::strong_count(turn) > 1);
@@ -69,11 +61,6 @@ pub struct Accompanied {
 }
 
 impl Capsules {
-    /// Registers the finder of companions. Without one, files move alone.
-    pub fn attach_companion_finder(&self, finder: Weak<dyn CompanionFinder>) {
-        self.hiding.finder.get_or_init(|| finder);
-    }
-
     /// Begins a move, or a copy that may become one. If it hides the file, this waits for the caller's other such moves.
     pub async fn begin_move(
         self: &Arc<Self>,
@@ -170,7 +157,7 @@ impl Capsules {
         context: &Context,
         Route { from, to }: &Route,
     ) -> Result<()> {
-        let Some(finder) = self.hiding.finder() else { return Ok(()) };
+        let Some(finder) = self.finder() else { return Ok(()) };
         let (grants, now_us) = self.realm.grants()?;
         for cache in finder.preview_caches(from) {
             // Timelines and links leave caches out anyway, so only other people could find the photo there.
@@ -216,7 +203,7 @@ impl FileMove {
     async fn add_companions(&self, change: Change) -> Result<Accompanied> {
         let Self { capsules, context, route, .. } = self;
         let mut all = Accompanied { change, companions: Vec::new() };
-        let (Some(photo), Some(finder)) = (route, capsules.hiding.finder()) else { return Ok(all) };
+        let (Some(photo), Some(finder)) = (route, capsules.finder()) else { return Ok(all) };
         if MediaKind::of_name(&photo.from).is_none()
             || !capsules.would_hide(&photo.from, &photo.to)?
         {

@@ -43,7 +43,7 @@ impl Capsules {
         let Some(target) = change.target.as_deref().filter(|_| change.is_upload) else {
             return Ok(());
         };
-        let Some(photo) = self.hiding.finder().and_then(|it| it.photo_of(&target.path)) else {
+        let Some(photo) = self.finder().and_then(|it| it.photo_of(&target.path)) else {
             return Ok(());
         };
         // Boxed, to keep this rare path out of the future of every put.

@@ -8,7 +8,7 @@
 //!   hiding     takes a photo's companions along into a private folder, or refuses to hide it
 //!   following  takes its own previews and sidecars along in any other move
 //!   finder     asks the media feature for those companions
-//!   ties       remembers them for a photo that gets a new name
+//!   ties       remembers them for a photo that gets a new name or new content
 //!   copies     recognises a move by copy and delete
 //!   late       refuses companions that arrive after their photo was hidden
 //! ```
@@ -31,10 +31,13 @@ mod ties;
 pub(crate) use audience::{Audiences, hides};
 pub use check::MoveCheck;
 pub use copies::CopiedFile;
+pub(crate) use finder::AttachedFinder;
 pub use finder::CompanionFinder;
 pub(crate) use hiding::HidingState;
 pub use hiding::{Accompanied, FileMove};
 pub use route::Route;
 pub use step::{MoveFailure, MoveInput, MoveStep};
 pub use ties::{FormerCompanion, Kinship, Tie};
-pub(crate) use ties::{NotedIds, TieNotes, brought_own_ties, pass_on_ties, prune_heirs};
+pub(crate) use ties::{
+    NotedIds, TieNotes, note_parts, pass_on_ties, prune_heirs, was_companion_before,
+};

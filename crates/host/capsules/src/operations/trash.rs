@@ -154,6 +154,12 @@ pub struct TrashStep {
     /// The first 100 paths skipped because they already exist.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub taken: Vec<String>,
+    /// Files that were not restored because they have become private. `widen` restores them too.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub hidden: u64,
+    /// The first 100 of their paths.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hidden_paths: Vec<String>,
     /// The first 100 private folders skipped because the caller may not read them. To empty one, pass its path
     /// explicitly.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -169,6 +175,10 @@ pub struct TrashStep {
     pub change: Concluded,
 }
 
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
 /// The versions to restore. Defaults to the newest version of each path that no longer exists.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -178,6 +188,9 @@ pub struct UndeleteInput {
     /// Overwrite existing values. Overwritten files are moved to the trash.
     #[serde(default)]
     pub replace: bool,
+    /// For a folder, also restore the files that have become private, so that its readers see them again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub widen: bool,
     /// Restore only the version of `path` with this UUID prefix.
     pub version: Option<String>,
     /// For each path, the first version that was deleted or replaced at this time or later.
@@ -196,10 +209,10 @@ async fn undelete(
     context: Context,
     input: UndeleteInput,
 ) -> Result<TrashStep> {
-    let UndeleteInput { path, replace, version, since_us, snapshot, after, sign } = input;
+    let UndeleteInput { path, replace, widen, version, since_us, snapshot, after, sign } = input;
     let filter = Filter { path: rooted(&path), exact: version.is_some(), after };
     context.allow(&need("get", &filter.path)).await?;
-    let choice = Choice { snapshot, version, since_us, replace };
+    let choice = Choice { snapshot, version, since_us, replace, widen };
     let plan = capsules.trash.undelete(&context, filter, choice).await?;
     let change = capsules.conclude(&context, plan.change, sign).await?;
     // A leftover version is harmless: listings hide it while the same capsule is at its path.
@@ -214,6 +227,8 @@ async fn undelete(
         skipped: plan.occupied.len() as u64,
         paths: plan.paths,
         taken: plan.occupied.into_iter().take(PATHS_SHOWN_MAX).collect(),
+        hidden: plan.hidden.len() as u64,
+        hidden_paths: plan.hidden.into_iter().take(PATHS_SHOWN_MAX).collect(),
         spared: BTreeSet::new(),
         earlier_paths: BTreeSet::new(),
         next: plan.next,

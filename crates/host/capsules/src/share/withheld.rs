@@ -39,7 +39,7 @@ impl Capsules {
     }
 
     fn photo_of(&self, path: &str) -> Option<String> {
-        self.hiding.finder()?.photo_of(path)
+        self.finder()?.photo_of(path)
     }
 
     /// `photo` ends with a dot if its extension is unknown.

@@ -10,7 +10,7 @@ use crate::{
     Change,
     camera::Cameras,
     keys::Keys,
-    moves::{NotedIds, brought_own_ties, late, pass_on_ties},
+    moves::{NotedIds, late, pass_on_ties},
     record::Record,
 };
 use althing_machine::capsules::AtPath;
@@ -98,19 +98,20 @@ impl<'a> Batch<'a> {
         Ok(Progress::Done)
     }
 
-    /// Hands a photo's ties from the file that `version` was saved over to `version`, and on to its replacement. Later
-    /// steps can read them only once they are committed.
+    /// Gives `version` the ties of the file that it was saved over and those to its shot, and hands all on to its
+    /// replacement. Later steps can read them only once they are committed.
     fn pass_on_ties(&mut self, record: &Record, version: &Version) -> Result<Progress> {
         let Self { trash, view, keys, change, unlisted, .. } = self;
         let arrival = record.details.origin.as_ref().map_or(0, |origin| origin.create);
         let deleted = trash.deleted_for(view, version, arrival)?;
         if unlisted.links.lacks_heir(&version.path)
             || !pass_on_ties(change, view, keys, deleted, version.id)?
+            || !trash.note_shot(change, view, keys, version)?
         {
             return Ok(Progress::Postponed);
         }
         let Some(heir) = version.replaced_by else { return Ok(Progress::Done) };
-        if brought_own_ties(view, heir, version.position.index)? {
+        if !trash.is_edit(view, version, heir, version.position.index)? {
             return Ok(Progress::Done);
         }
         Ok(Progress::unless(!pass_on_ties(change, view, keys, record.details.ids(), heir)?))

@@ -21,6 +21,7 @@ mod detour;
 mod displaced;
 mod disposable;
 mod drafts;
+mod edits;
 mod entry;
 mod expire;
 mod fill;
@@ -54,6 +55,7 @@ pub(crate) use versions::{Version, Versions};
 use crate::{
     Change, attached,
     keys::Keys,
+    moves::AttachedFinder,
     packed::{Packed, packed_fields},
     record::Record,
     records::Records,
@@ -75,6 +77,8 @@ const KEPT_US: u64 = 253_402_300_799_000_000;
 pub(crate) struct Trash {
     records: Arc<Records>,
     ledger: Ledger,
+    /// Kept here, because the trash sees every edit of a photo, whatever its route.
+    pub(crate) finder: AttachedFinder,
     /// Ensures that only one task per node fills the trash at a time.
     filling: tokio::sync::Mutex<()>,
     /// Serialises version removal per path on this node. Locks are striped by path hash.
@@ -83,7 +87,13 @@ pub(crate) struct Trash {
 
 impl Trash {
     pub(crate) fn new(records: Arc<Records>, ledger: Ledger) -> Self {
-        Self { records, ledger, filling: Default::default(), removing: Default::default() }
+        Self {
+            records,
+            ledger,
+            finder: AttachedFinder::default(),
+            filling: Default::default(),
+            removing: Default::default(),
+        }
     }
 
     /// Works off `pending`, one transaction at a time. `step` builds each from a fresh state, and removes what it covers.

@@ -3,19 +3,14 @@
 //! Until then, they are read from the old one.
 
 use super::{Position, Trash, Version, entry::COPIES_SEARCHED_MAX};
-use crate::{
-    Change, Found,
-    maintenance::Place,
-    moves::{brought_own_ties, pass_on_ties},
-    saves::SAVE_US_MAX,
-};
+use crate::{Change, Found, maintenance::Place, moves::pass_on_ties, saves::SAVE_US_MAX};
 use althing_protocol::Result;
 use althing_realm::{View, kv};
 use std::sync::Arc;
 use uuid::Uuid;
 
 impl Version {
-    fn is_plain_deletion(&self) -> bool {
+    pub(super) fn is_plain_deletion(&self) -> bool {
         self.is_file() && self.fate.is_none() && self.replaced_by.is_none()
     }
 }
@@ -31,7 +26,9 @@ impl Trash {
     /// The present file that inherits the ties of `version`, if that was deleted in order to save it. Blocks.
     fn heir_of(&self, view: &View, version: &Version) -> Result<Option<Uuid>> {
         match self.saved_over(version).filter(|_| version.is_plain_deletion()) {
-            Some(id) if !brought_own_ties(view, id, arrival(view, &version.path)?)? => Ok(Some(id)),
+            Some(id) if self.is_edit(view, version, id, arrival(view, &version.path)?)? => {
+                Ok(Some(id))
+            }
             _ => Ok(None),
         }
     }
@@ -56,7 +53,9 @@ impl Trash {
         arrival: u64,
     ) -> Result<Option<Uuid>> {
         match self.draft_before(next).filter(Version::is_plain_deletion) {
-            Some(deleted) if !brought_own_ties(view, next.id, arrival)? => Ok(Some(deleted.id)),
+            Some(deleted) if self.is_edit(view, &deleted, next.id, arrival)? => {
+                Ok(Some(deleted.id))
+            }
             _ => Ok(None),
         }
     }

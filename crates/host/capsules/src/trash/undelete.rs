@@ -1,11 +1,12 @@
 //! Restores trashed versions. They can only be restored to their original path, so its grants and policy always apply.
 
-use super::{Filter, Origin, Position, Snapshots, Trash, Version, VersionCheck, record};
+use super::{Fate, Filter, Origin, Position, Snapshots, Trash, Version, VersionCheck, record};
 use crate::{
     Change,
     access::{SEAL, may},
     attached,
     keys::Keys,
+    moves::hides,
     record::Record,
 };
 use althing_operations::{Context, text::decode_base64};
@@ -22,6 +23,8 @@ pub(crate) struct Choice {
     /// Selects the first version deleted or replaced at or after this time.
     pub(crate) since_us: Option<u64>,
     pub(crate) replace: bool,
+    /// Whether a folder also gets back the files that have become private.
+    pub(crate) widen: bool,
 }
 
 impl Choice {
@@ -79,6 +82,8 @@ pub(crate) struct Undeletion {
     pub(crate) bytes: u64,
     /// Paths that are skipped because they already have a value.
     pub(crate) occupied: Vec<String>,
+    /// Paths that are skipped because their files have become private.
+    pub(crate) hidden: Vec<String>,
     pub(crate) next: Option<String>,
     sources: Vec<Version>,
     /// Trashed versions that can be removed once the restore commits.
@@ -149,6 +154,12 @@ impl Trash {
                 plan.occupied.push(path.to_string());
                 continue;
             }
+            // A snapshot promises the folder as it was.
+            let is_asked_for = choice.widen || choice.snapshot.is_some() || *path == *filter.path;
+            if !is_asked_for && self.is_hidden(version)? {
+                plan.hidden.push(path.to_string());
+                continue;
+            }
             let leftovers = if is_free { LeftoverKeys::Restore } else { LeftoverKeys::Ignore };
             let Restoration { change, sources } = self.restore(view, &keys, version, leftovers)?;
             // Remove the trashed version only if it is the only one. A gap in a longer history would break later
@@ -166,6 +177,13 @@ impl Trash {
             }
         }
         Ok(plan)
+    }
+
+    /// Whether the file has gone to a private folder that fewer people can read than its old path. Blocks.
+    fn is_hidden(&self, version: &Version) -> Result<bool> {
+        let Some(Fate::MovedTo(to)) = &version.fate else { return Ok(false) };
+        let (grants, now_us) = self.records.realm.grants()?;
+        Ok(hides(&grants, &version.path, to, now_us))
     }
 
     /// Builds a change that restores `file` and its attached keys. Blocks.

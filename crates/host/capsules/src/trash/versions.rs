@@ -95,7 +95,7 @@ impl Version {
     }
 
     /// Whether the version has its own retention period, rather than being kept only for a snapshot.
-    fn has_trash_time(&self) -> bool {
+    pub(super) fn has_trash_time(&self) -> bool {
         self.until_us > self.dropped_us
     }
 

@@ -158,7 +158,7 @@ impl Private {
     /// Returns the attempts on the other user's folder, which uses the same item numbering.
     fn attempts(&self, number: u64) -> Vec<Attempt> {
         let mut attempts = Attempt::all(self.other, number);
-        let input = json!({"path": self.other.folder()});
+        let input = json!({"path": self.other.folder(), "widen": true});
         attempts.push(Attempt::Search("action:trash.undelete.v1", input));
         attempts
     }

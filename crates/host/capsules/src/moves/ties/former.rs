@@ -87,7 +87,7 @@ impl Capsules {
 
     /// Returns all noted files of the photo at `path`, whoever may see them.
     pub async fn noted_companions(self: &Arc<Self>, path: &str) -> Result<Vec<FormerCompanion>> {
-        let Some(finder) = self.hiding.finder() else { return Ok(Vec::new()) };
+        let Some(finder) = self.finder() else { return Ok(Vec::new()) };
         // An edit hands its ties on only as the old version enters the trash.
         self.trash.catch_up(Freshness::Local).await?;
         let Some(photo) = self.records.fetch(Freshness::Local, path).await? else {

@@ -1,4 +1,4 @@
-//! Notes a photo's companions before a copy or move separates them.
+//! Notes a photo's companions before a copy or move separates them, and the parts of its shot when one is edited.
 //!
 //! Companions that are in the trash are noted too, so that the trash can hide them along with the photo.
 
@@ -6,7 +6,7 @@ use super::{
     inherit::bequests,
     stored::{self, Kinship, Note, NotedFile},
 };
-use crate::{Capsules, Change, Found, moves::CompanionFinder};
+use crate::{Capsules, Change, FileFacts, Found, moves::CompanionFinder};
 use althing_media_kinds::MediaKind;
 use althing_operations::Context;
 use althing_protocol::Result;
@@ -51,6 +51,29 @@ impl TieNotes {
     }
 }
 
+/// Returns the missing notes that tie two files of the same name to each other, if they may be of one shot. Blocks.
+pub(crate) fn note_parts(
+    finder: &dyn CompanionFinder,
+    one: FileFacts,
+    other: FileFacts,
+) -> Result<Change> {
+    let mut change = Change::default();
+    for (photo, part) in [(one, other), (other, one)] {
+        let Some(kinship) = finder.kinship(photo, part) else { continue };
+        let note = Note {
+            photo: NotedFile::new(photo.path.into(), photo.id),
+            companions: vec![NotedFile {
+                path: part.path.into(),
+                id: part.id,
+                kinship: Some(kinship),
+            }],
+        };
+        change = change.and(note.attach(photo.view, photo.keys, photo.id)?);
+        change = change.and(stored::link(part.view, part.id, part.id)?);
+    }
+    Ok(change)
+}
+
 impl Capsules {
     /// Returns the notes for a copy or move of `source`, whose result has the UUID `new_id`.
     pub(crate) async fn note_ties(
@@ -61,7 +84,7 @@ impl Capsules {
     ) -> Result<TieNotes> {
         let is_media = MediaKind::of_name(&source.path).is_some();
         let is_rewritten = new_id != source.record.details.id;
-        let Some(finder) = self.hiding.finder().filter(|_| is_media || is_rewritten) else {
+        let Some(finder) = self.finder().filter(|_| is_media || is_rewritten) else {
             return Ok(TieNotes::default());
         };
         // A companion may have been deleted or edited a moment ago.

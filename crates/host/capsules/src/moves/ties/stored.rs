@@ -101,16 +101,13 @@ pub(super) fn heirs(view: &View, noted: Uuid) -> Result<Vec<Uuid>> {
     ids_below(view, &format!("{HEIRS}{noted}/"))
 }
 
-/// Whether the file `id` had ties before the entry `arrival` brought it to another file's path. It then comes from a
-/// shot of its own, and is no edit of that file. Blocks.
-pub(crate) fn brought_own_ties(view: &View, id: Uuid, arrival: u64) -> Result<bool> {
+/// Whether the file `id` was noted as a companion before the log entry `index`. Blocks.
+pub(crate) fn was_companion_before(view: &View, id: Uuid, index: u64) -> Result<bool> {
     let mut is_older = false;
-    for facts in [NOTES, NOTED_AS] {
-        kv::each(view, &fact_key(id, facts), None, |_, stored| {
-            is_older |= stored.create < arrival;
-            Ok(if is_older { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
-        })?;
-    }
+    kv::each(view, &fact_key(id, NOTED_AS), None, |_, stored| {
+        is_older = stored.create < index;
+        Ok(if is_older { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+    })?;
     Ok(is_older)
 }
 

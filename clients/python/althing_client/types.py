@@ -5796,6 +5796,8 @@ class UndeleteInput(TypedDict):
     """Restore the versions in this snapshot."""
     version: NotRequired[str | None]
     """Restore only the version of `path` with this UUID prefix."""
+    widen: NotRequired[bool]
+    """For a folder, also restore the files that have become private, so that its readers see them again."""
 
 
 class UninviteInput(TypedDict):
@@ -7958,6 +7960,12 @@ class TrashStep(TypedDict):
     """Files that were restored or permanently deleted."""
     earlier_paths: NotRequired[list[str]]
     """The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`."""
+    exposed: NotRequired[list[str]]
+    """Those of `paths` whose files had become private, and that others now see again."""
+    hidden: NotRequired[int]
+    """Files that were not restored because they have become private. `widen` restores them too."""
+    hidden_paths: NotRequired[list[str]]
+    """The first 100 of their paths."""
     index: NotRequired[int | None]
     """Index of the entry that made the change."""
     next: NotRequired[str | None]

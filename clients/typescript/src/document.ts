@@ -9793,6 +9793,12 @@ export interface components {
             capsules: number;
             /** @description The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`. */
             earlier_paths?: string[];
+            /** @description Those of `paths` whose files had become private, and that others now see again. */
+            exposed?: string[];
+            /** @description Files that were not restored because they have become private. `widen` restores them too. */
+            hidden?: number;
+            /** @description The first 100 of their paths. */
+            hidden_paths?: string[];
             /** @description Index of the entry that made the change. */
             index?: number | null;
             /** @description Set if more work may remain. Pass it as `after` in the next call. */
@@ -9949,6 +9955,8 @@ export interface components {
             snapshot?: string | null;
             /** @description Restore only the version of `path` with this UUID prefix. */
             version?: string | null;
+            /** @description For a folder, also restore the files that have become private, so that its readers see them again. */
+            widen?: boolean;
         };
         /** @description Identifies an invitation. */
         UninviteInput: {

@@ -21,7 +21,8 @@ const EMPTY = {
   did: "Permanently deleted",
   left: "kept for snapshots",
 } as const;
-const PRIVATE = "that went to a private folder. Restore one by itself to show it to others again.";
+const HIDDEN =
+  "because others would see something that has been hidden since. You can restore each by itself.";
 
 export function TrashPage({ folder }: { folder: string }) {
   const { sending, send } = useSender();
@@ -42,7 +43,7 @@ export function TrashPage({ folder }: { folder: string }) {
       hidden += step.hidden ?? 0;
       after = step.next ?? null;
       const rest = skipped > 0 ? ` ${count(skipped, "file")} ${left}.` : "";
-      const withheld = hidden > 0 ? ` Left out ${count(hidden, "file")} ${PRIVATE}` : "";
+      const withheld = hidden > 0 ? ` Left ${count(hidden, "file")} in the trash, ${HIDDEN}` : "";
       setProgress(
         `${did} ${count(done, "file")}${after ? " so far. Keep this page open" : ""}.${rest}${withheld}`,
       );

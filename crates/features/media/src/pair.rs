@@ -145,8 +145,17 @@ pub(crate) fn may_be_same_shot(photo: &MediaFile, other: &MediaFile) -> bool {
 /// Whether `other`, which has the same [`similar_name`], may be an edit or another upload of `file`.
 pub(crate) fn may_be_variant(file: &MediaFile, other: &MediaFile) -> bool {
     let times = file.evidence.taken.zip(other.evidence.taken);
-    (file.kind == other.kind && times.is_some_and(|(one, two)| coincide(one, two)))
+    (file.kind == other.kind && times.is_some_and(|(one, two)| coincide_in_some_zone(one, two)))
         || file.path.eq_ignore_ascii_case(&other.path)
+}
+
+/// Whether one name is the other with an ending, as in `a.jpg` and `a-edit.jpg`. The frames of a burst are not.
+pub(crate) fn extends_name(one: &MediaFile, other: &MediaFile) -> bool {
+    let names = similar_name(&one.path).zip(similar_name(&other.path));
+    names.is_some_and(|(one, other)| {
+        let ending = one.strip_prefix(&other).or_else(|| other.strip_prefix(&one));
+        ending.is_some_and(|it| it.starts_with(|first: char| !first.is_alphanumeric()))
+    })
 }
 
 /// Strips the ` (2)` that a file gets if its name is taken.
@@ -165,14 +174,25 @@ fn is_pair(picture: &Evidence, video: &Evidence) -> bool {
 }
 
 fn coincide(one: Moment, other: Moment) -> bool {
-    let clock = |moment: Moment| moment.on_clock(TimeDelta::zero());
-    let apart = (clock(one) - clock(other)).num_seconds().abs();
-    // Pictures usually have local time and videos UTC, so they may differ by an unknown UTC offset.
-    let offset = match (one, other) {
-        (Moment::Local(_), Moment::Local(_)) | (Moment::Utc(_), Moment::Utc(_)) => 0,
-        _ => (apart + APART_SECONDS_MAX) / ZONE_STEP_SECONDS * ZONE_STEP_SECONDS,
-    };
+    match (one, other) {
+        (Moment::Local(_), Moment::Local(_)) | (Moment::Utc(_), Moment::Utc(_)) => {
+            seconds_apart(one, other) <= APART_SECONDS_MAX
+        }
+        // Pictures usually have local time and videos UTC.
+        _ => coincide_in_some_zone(one, other),
+    }
+}
+
+/// Whether two times differ only by an unknown UTC offset.
+fn coincide_in_some_zone(one: Moment, other: Moment) -> bool {
+    let apart = seconds_apart(one, other);
+    let offset = (apart + APART_SECONDS_MAX) / ZONE_STEP_SECONDS * ZONE_STEP_SECONDS;
     offset <= ZONE_SECONDS_MAX && (apart - offset).abs() <= APART_SECONDS_MAX
+}
+
+fn seconds_apart(one: Moment, other: Moment) -> i64 {
+    let clock = |moment: Moment| moment.on_clock(TimeDelta::zero());
+    (clock(one) - clock(other)).num_seconds().abs()
 }
 
 #[cfg(test)]

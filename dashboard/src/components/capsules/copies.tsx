@@ -29,8 +29,8 @@ export function OtherCopies({ copies }: { copies: Copies | null }) {
       />
       <Named
         paths={namesakes}
-        one="file with a similar name stays where it is"
-        many="files with similar names stay where they are"
+        one="file that may show the same shot stays where it is"
+        many="files that may show the same shots stay where they are"
       />
       {!isComplete && <p class="soft">Not all folders could be searched for copies.</p>}
     </div>

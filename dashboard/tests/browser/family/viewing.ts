@@ -149,7 +149,7 @@ export function viewing(family: Family): void {
 
     const trash = await family.phoneOf("ann", t, "#/trash/apart/");
     await press(trash, "Restore all deleted files");
-    await trash.getByText("Left out 1 file that went to a private folder.").waitFor();
+    await trash.getByText("Left 1 file in the trash").waitFor();
     assert.deepEqual(await family.tree("/apart/"), []);
   });
 

@@ -142,37 +142,59 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
         sign: remote.signs(),
     };
     let done = steps(&remote, TRASH_UNDELETE, step).await?;
-    let skipped = format!(
-        "skipped {} with newer content; to undo overwrites too, add --replace",
-        counted(done.skipped, "path")
-    );
-    let hidden = format!(
-        "left out {} that went to a private folder; to show such files to others again, add --widen",
-        counted(done.hidden, "file")
-    );
-    let kinds = [(skipped, done.skipped, &done.taken), (hidden, done.hidden, &done.hidden_paths)];
-    let left_out = kinds.iter().filter(|(_, count, _)| *count > 0);
-    match done {
-        TrashStep { capsules: 0, skipped: 0, hidden: 0, .. } => Err(Error::not_found(format!(
-            "{path}: there is nothing here to bring back; see `althing file list --deleted`. An older file may be \
-             in a snapshot (--snapshot) or in a backup (`althing restore --path`). If it was deleted before \
-             you got access, only an owner can see it. If it is in a private folder now, only the holders can. If \
-             the file that replaced it was hidden, an owner can bring it back by its full path"
-        ))
-        .into()),
-        TrashStep { capsules: 0, .. } => {
-            let reasons = Vec::from_iter(left_out.map(|(reason, ..)| reason.as_str()));
-            Err(Error::conflict(format!("{path}: {}", reasons.join(". Also "))).into())
-        }
-        _ => context.out.show(&done, || {
-            let count = counted(done.capsules, "file");
-            let size = size(done.bytes);
-            let back = format!("brought back {count}, {size}{}", named(&done.paths, done.capsules));
-            left_out.fold(back, |text, (reason, count, paths)| {
-                format!("{text}\n{reason}{}", named(paths, *count))
-            })
-        }),
+    let left_out = left_out(&done);
+    if done.capsules > 0 {
+        return context.out.show(&done, || {
+            Vec::from_iter(restored(&done).into_iter().chain(left_out)).join("\n")
+        });
     }
+    if !left_out.is_empty() {
+        return Err(Error::conflict(format!("{path}: {}", left_out.join("\n"))).into());
+    }
+    Err(Error::not_found(format!(
+        "{path}: there is nothing here to bring back; see `althing file list --deleted`. An older file may be \
+         in a snapshot (--snapshot) or in a backup (`althing restore --path`). If it was deleted before \
+         you got access, only an owner can see it. If it is in a private folder now, only the holders can. If \
+         the file that replaced it was hidden, an owner can bring it back by its full path"
+    ))
+    .into())
+}
+
+/// Describes the files that an undelete has brought back.
+fn restored(done: &TrashStep) -> Vec<String> {
+    let count = counted(done.capsules, "file");
+    let paths = named(&done.paths, done.capsules);
+    let mut lines = vec![format!("brought back {count}, {}{paths}", size(done.bytes))];
+    let exposed = done.exposed.len() as u64;
+    if exposed > 0 {
+        lines.push(format!(
+            "others now see {} that had been hidden; to hide such a file again, move it to a private folder{}",
+            counted(exposed, "file"),
+            named(&done.exposed, exposed)
+        ));
+    }
+    lines
+}
+
+/// Describes the files that an undelete has left out, by reason.
+fn left_out(done: &TrashStep) -> Vec<String> {
+    let mut lines = Vec::new();
+    if done.skipped > 0 {
+        lines.push(format!(
+            "skipped {} with newer content; to undo overwrites too, add --replace{}",
+            counted(done.skipped, "path"),
+            named(&done.taken, done.skipped)
+        ));
+    }
+    if done.hidden > 0 {
+        lines.push(format!(
+            "left {} in the trash, because others would see something that has been hidden since; to restore such \
+             files anyway, add --widen{}",
+            counted(done.hidden, "file"),
+            named(&done.hidden_paths, done.hidden)
+        ));
+    }
+    lines
 }
 
 /// Lists the first few of `count` paths, one per line.
@@ -264,6 +286,7 @@ async fn steps<I: Serialize + JsonSchema>(
         sum.taken.extend(step.taken);
         sum.hidden += step.hidden;
         sum.hidden_paths.extend(step.hidden_paths);
+        sum.exposed.extend(step.exposed);
         sum.spared.extend(step.spared);
         sum.earlier_paths.extend(step.earlier_paths);
         let Some(next) = step.next else { return Ok(sum) };

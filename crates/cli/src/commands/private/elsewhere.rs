@@ -42,7 +42,8 @@ pub(super) async fn notes(remote: &Remote, path: &str, hiding: Hiding) -> Vec<St
     let photo = if found.is_one_file { "the photo" } else { "one of its photos" };
     let staying = &found.namesakes - &found.companions;
     let mut notes = named(&format!("a copy of {photo} {STAYS}"), &found.copies);
-    notes.extend(named(&format!("a file that is named like {photo} {STAYS}"), &staying));
+    let namesake = format!("a file that may show the same shot as {photo}");
+    notes.extend(named(&format!("{namesake} {STAYS}"), &staying));
     let companion = format!("a file that belongs to {photo}");
     if hiding == Hiding::InPlace {
         notes.extend(named(&format!("{companion} {STAYS}"), &found.companions));

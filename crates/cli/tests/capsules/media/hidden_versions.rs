@@ -36,12 +36,12 @@ fn restoring_a_folder_leaves_out_what_its_holder_has_hidden() {
     house.says(&format!("{ANN} file cp /nas/copied.jpg /home/ann/"));
     house.says(&format!("{ANN} file rm /nas/copied.jpg"));
 
-    house.ends(&format!("{ANN} file undelete /nas"), 0, "left out 3 files");
+    house.ends(&format!("{ANN} file undelete /nas"), 0, "left 3 files in the trash");
     assert_eq!(house.paths("/nas/"), ["/nas/lost.jpg"]);
-    house.ends(&format!("{ANN} file undelete /nas"), 5, "add --widen");
+    house.ends(&format!("{ANN} file undelete /nas"), 5, "add --widen\n  /nas/copied.jpg");
     house.ends("file undelete /nas --widen", 3, "nothing here to bring back");
-    house.ends(&format!("{ANN} file undelete /nas/copied.jpg"), 0, "1 file");
-    house.ends(&format!("{ANN} file undelete /nas --widen"), 0, "2 files");
+    house.ends(&format!("{ANN} file undelete /nas/copied.jpg"), 0, "others now see 1 file");
+    house.ends(&format!("{ANN} file undelete /nas --widen"), 0, "others now see 2 files");
 }
 
 #[test]

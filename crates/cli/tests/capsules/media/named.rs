@@ -70,6 +70,23 @@ fn hiding_names_what_goes_along_from_elsewhere_and_what_was_uploaded_again() {
 }
 
 #[test]
+fn hiding_names_drafts_exports_and_an_original_that_was_kept() {
+    let house = household();
+    let put = |path: &str, content: &[u8]| house.put(path, [content, path.as_bytes()].concat());
+    for path in ["/roll/a1.jpg", "/roll/a1.dng", "/roll/a1-edit.jpg", "/roll/a12.jpg"] {
+        put(path, PHOTO);
+    }
+    put("/roll/a1-other.jpg", HEIC);
+    let hour = PHOTO.windows(9).position(|bytes| bytes == b" 14:00:00").unwrap();
+    put("/exports/a1.jpg", &[&PHOTO[..hour], b" 15", &PHOTO[hour + 3..]].concat());
+    house.says("file mv /roll/a1.jpg /roll/original.jpg");
+    house.put("/roll/a1.jpg", [PHOTO, b"edited"].concat());
+    timeline(&house, ANN, "/");
+    let ran = house.run(&format!("{ANN} file mv /roll/a1.jpg /home/ann/"));
+    assert_eq!(named(&ran, STAYS), ["/exports/a1.jpg", "/roll/a1-edit.jpg", "/roll/original.jpg"]);
+}
+
+#[test]
 fn making_a_folder_private_names_what_shows_its_photos_elsewhere() {
     let house = household();
     for number in 0..250 {

@@ -195,7 +195,8 @@ fn only_owners_can_restore_a_private_file_from_a_snapshot_and_move_warns_of_it()
     let moved = home.run("as ann capsule mv /album/x /home/ann/");
     assert!(moved.code == 0 && moved.err.contains("snapshot monday of /album"), "{moved:?}");
     home.refuses("as ben capsule undelete /album --snapshot monday", NOTHING);
-    home.does("capsule undelete /album --snapshot monday");
+    let restored = home.does("capsule undelete /album --snapshot monday");
+    assert!(restored.contains("others now see 1 file that had been hidden"), "{restored}");
 }
 
 #[test]

@@ -13,7 +13,7 @@ pub(crate) struct Forecast {
     pub(crate) following: BTreeSet<String>,
     /// The raw twins and videos that go along from beside their photo.
     pub(crate) beside: BTreeSet<String>,
-    /// The files that have or had a photo's name, but stay for lack of evidence.
+    /// The files that have or had a photo's name, but stay: for lack of evidence, or as another picture of its raw file.
     pub(crate) staying: BTreeSet<String>,
 }
 
@@ -41,6 +41,7 @@ impl Forecast {
         let results = photos.iter().filter_map(|photo| names::processed_path(photo));
         forecast.following.extend(existing(media, results.collect()).await?);
         forecast.following.retain(|path| !photos.contains(path));
+        forecast.staying.retain(|path| !photos.contains(path));
         forecast.staying = &(&forecast.staying - &forecast.following) - &forecast.beside;
         Ok(forecast)
     }
@@ -84,6 +85,9 @@ impl Forecast {
             self.following.insert(part.to_owned());
             self.following.extend(named_after(media, context, part).await?);
         }
+        // An original that was kept under another name is tied only to its raw file.
+        let noted = media.capsules.noted_companions(part).await?;
+        self.staying.extend(noted.into_iter().filter(|it| it.is_namesake()).map(|it| it.path));
         Ok(())
     }
 

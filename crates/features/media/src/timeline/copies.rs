@@ -17,10 +17,12 @@ use althing_realm::{
     Freshness,
     access::{ReadCheck, Visible},
 };
+use chrono::TimeDelta;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
+    hash::Hash,
     sync::Arc,
 };
 
@@ -77,8 +79,14 @@ pub(crate) async fn find(
         let (copies, others): (Vec<_>, Vec<_>) =
             others.into_iter().partition(|file| contents.contains(&file.content));
         found.extend(copies.iter().map(|file| file.path.to_string()));
-        staying.extend(similarly_named(&originals, &others, pair::may_be_same_shot));
-        staying.extend(similarly_named(&companions, &others, pair::may_be_variant));
+        let name = |file: &MediaFile| pair::similar_name(&file.path);
+        let time = |file: &MediaFile| Some(file.evidence.taken?.on_clock(TimeDelta::zero()));
+        staying.extend(similar(&originals, &others, name, pair::may_be_same_shot));
+        staying.extend(similar(&companions, &others, name, pair::may_be_variant));
+        staying.extend(similar(&originals, &others, time, pair::extends_name));
+        for copy in &found {
+            staying.remove(copy);
+        }
         let covers_all = index.is_complete() && &*index.scope.folder == "/";
         let longest = found.len().max(staying.len()).max(following.len());
         let check = ReadCheck::of_list(capsules.realm(), &context, "/")?;
@@ -95,18 +103,21 @@ pub(crate) async fn find(
     copies.await
 }
 
-/// Returns those of `others` that are named like one of the `hidden` files, and that `resembles` confirms.
-fn similarly_named(
+/// Returns those of `others` that have the `key` of one of the `hidden` files, and that `resembles` confirms.
+fn similar<Key: Eq + Hash>(
     hidden: &[&Arc<MediaFile>],
     others: &[&Arc<MediaFile>],
+    key: impl Fn(&MediaFile) -> Option<Key>,
     resembles: fn(&MediaFile, &MediaFile) -> bool,
 ) -> Vec<String> {
-    let mut by_name = HashMap::<_, Vec<_>>::new();
+    let mut by_key = HashMap::<_, Vec<_>>::new();
     for photo in hidden {
-        by_name.entry(pair::similar_name(&photo.path)).or_default().push(photo);
+        if let Some(key) = key(photo) {
+            by_key.entry(key).or_default().push(photo);
+        }
     }
     let similar = others.iter().filter(|other| {
-        let mut photos = by_name.get(&pair::similar_name(&other.path)).into_iter().flatten();
+        let mut photos = key(other).and_then(|key| by_key.get(&key)).into_iter().flatten();
         photos.any(|photo| resembles(photo, other))
     });
     similar.map(|file| file.path.to_string()).collect()

@@ -160,6 +160,9 @@ pub struct TrashStep {
     /// The first 100 of their paths.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hidden_paths: Vec<String>,
+    /// Those of `paths` whose files had become private, and that others now see again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exposed: Vec<String>,
     /// The first 100 private folders skipped because the caller may not read them. To empty one, pass its path
     /// explicitly.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -229,6 +232,7 @@ async fn undelete(
         taken: plan.occupied.into_iter().take(PATHS_SHOWN_MAX).collect(),
         hidden: plan.hidden.len() as u64,
         hidden_paths: plan.hidden.into_iter().take(PATHS_SHOWN_MAX).collect(),
+        exposed: plan.exposed,
         spared: BTreeSet::new(),
         earlier_paths: BTreeSet::new(),
         next: plan.next,

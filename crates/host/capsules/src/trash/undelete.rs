@@ -84,6 +84,8 @@ pub(crate) struct Undeletion {
     pub(crate) occupied: Vec<String>,
     /// Paths that are skipped because their files have become private.
     pub(crate) hidden: Vec<String>,
+    /// Those of `paths` whose files had become private.
+    pub(crate) exposed: Vec<String>,
     pub(crate) next: Option<String>,
     sources: Vec<Version>,
     /// Trashed versions that can be removed once the restore commits.
@@ -154,11 +156,13 @@ impl Trash {
                 plan.occupied.push(path.to_string());
                 continue;
             }
-            // A snapshot promises the folder as it was.
-            let is_asked_for = choice.widen || choice.snapshot.is_some() || *path == *filter.path;
-            if !is_asked_for && self.is_hidden(version)? {
-                plan.hidden.push(path.to_string());
-                continue;
+            if self.is_hidden(version)? {
+                // A snapshot promises the folder as it was.
+                if !choice.widen && choice.snapshot.is_none() && *path != *filter.path {
+                    plan.hidden.push(path.to_string());
+                    continue;
+                }
+                plan.exposed.push(path.to_string());
             }
             let leftovers = if is_free { LeftoverKeys::Restore } else { LeftoverKeys::Ignore };
             let Restoration { change, sources } = self.restore(view, &keys, version, leftovers)?;

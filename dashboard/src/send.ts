@@ -67,8 +67,13 @@ export interface Sender<Allowed extends Operation> {
   forget: () => void;
 }
 
-/** A component that shows `sending.answer` names its operations in `Allowed`. */
-export function useSender<Allowed extends Operation = Operation>(): Sender<Allowed> {
+/**
+ * A component that shows `sending.answer` names its operations in `Allowed`. One that its own change
+ * removes passes the answer on through `onAnswer`, which is called even if the component is gone.
+ */
+export function useSender<Allowed extends Operation = Operation>(
+  onAnswer?: (answer: Output<Allowed>) => void,
+): Sender<Allowed> {
   const [sending, setSending] = useState<Sending<Output<Allowed>>>({ state: "idle" });
   const isGone = useRef(false);
   useEffect(() => {
@@ -91,7 +96,9 @@ export function useSender<Allowed extends Operation = Operation>(): Sender<Allow
       const answer = await (isQuery ? call(operation, input) : change(operation, input));
       if (!isQuery) refreshAll();
       // `Name` is one of `Allowed`, but the compiler cannot follow that through `Output`.
-      setSending({ state: "done", answer: answer as Output<Operation> as Output<Allowed> });
+      const output = answer as Output<Operation> as Output<Allowed>;
+      setSending({ state: "done", answer: output });
+      onAnswer?.(output);
       return isGone.current ? null : answer;
     } catch (error) {
       const why = error instanceof Error ? error : new Error(String(error));

@@ -8,7 +8,7 @@ const NAMED_MAX = 5;
 
 export interface Copies {
   paths: string[];
-  /** Files with similar names, which may show the same shots. */
+  /** Files that may show the same shots, but stay. */
   namesakes: string[];
   /** Files in other places that a move into a private folder takes along. */
   companions: string[];

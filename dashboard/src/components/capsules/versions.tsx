@@ -16,6 +16,7 @@ import { Time } from "../time.tsx";
 import { PageButtons } from "./pages.tsx";
 import { Thumbnail } from "./thumbnail.tsx";
 
+const UNDELETE = "action:trash.undelete.v1";
 const PAGE_ITEMS = 50;
 /** A policy may name a time beyond the dates of JavaScript. */
 const LAST_DATE_MS = 8.64e15;
@@ -31,6 +32,7 @@ interface Props {
 /** The versions of a file or folder that are in the trash. */
 export function Versions({ path, exact = false, children }: Props) {
   const [after, setAfter] = useState<string | null>(null);
+  const [exposed, setExposed] = useState<string | null>(null);
   const { value, error } = useAnswer("query:trash.list.v1", {
     path,
     exact,
@@ -41,6 +43,11 @@ export function Versions({ path, exact = false, children }: Props) {
   return (
     <>
       {!exact && <Problem error={error} />}
+      {exposed !== null && (
+        <p class="attention" role="alert">
+          Others now see <a href={to.capsule(exposed)}>{plain(exposed)}</a>, which had been hidden.
+        </p>
+      )}
       {!exact && value && versions.length === 0 && (
         <Empty icon={Trash2} title="The trash is empty">
           Deleted and replaced files stay in the trash for 30 days, unless a policy says otherwise.
@@ -49,7 +56,11 @@ export function Versions({ path, exact = false, children }: Props) {
       {versions.length > 0 && children}
       <ul class="list versions">
         {versions.map((version) => (
-          <Item key={`${version.path} ${version.id} ${version.deleted_us}`} {...version} />
+          <Item
+            key={`${version.path} ${version.id} ${version.deleted_us}`}
+            version={version}
+            onExposed={setExposed}
+          />
         ))}
       </ul>
       <PageButtons after={after} next={value?.next ?? null} open={setAfter} />
@@ -57,9 +68,12 @@ export function Versions({ path, exact = false, children }: Props) {
   );
 }
 
-function Item({ path, id, size: bytes, deleted_us, until_us, replaced }: Version) {
-  const { sending, send } = useSender();
-  const restore = () => send("action:trash.undelete.v1", { path, version: id, replace: replaced });
+function Item({ version, onExposed }: { version: Version; onExposed: (path: string) => void }) {
+  const { path, id, size: bytes, deleted_us, until_us, replaced } = version;
+  const { sending, send } = useSender<typeof UNDELETE>(({ exposed }) => {
+    if (exposed?.includes(path)) onExposed(path);
+  });
+  const restore = () => send(UNDELETE, { path, version: id, replace: replaced });
   const kind = kindOf({ path });
   return (
     <li>

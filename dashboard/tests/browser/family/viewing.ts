@@ -151,6 +151,9 @@ export function viewing(family: Family): void {
     await press(trash, "Restore all deleted files");
     await trash.getByText("Left 1 file in the trash").waitFor();
     assert.deepEqual(await family.tree("/apart/"), []);
+    await trash.getByRole("button", { name: "Restore", exact: true }).click();
+    await trash.getByText("Others now see /apart/a.jpg").waitFor();
+    await checkPage(trash);
   });
 
   test("an unrelated write fetches no tiles", async (t) => {

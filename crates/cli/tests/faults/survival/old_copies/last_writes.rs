@@ -66,8 +66,9 @@ async fn a_file_written_between_an_image_and_a_power_cut_is_kept() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_write_survives_a_second_power_cut_while_catching_up() {
     let mut cluster = image_just_before("kv put /last acknowledged").await;
-    // With this in the way, the node truncates its log but cannot set the write aside yet.
-    let obstacle = cluster.machines[0].data().join("realm/log/replaced");
+    // With this in the way, the node truncates its log but cannot set the write aside yet. It blocks the
+    // temporary file, because anything at the final name makes the node announce writes to salvage.
+    let obstacle = cluster.machines[0].data().join("realm/log/replaced.new");
     fs::create_dir(&obstacle).unwrap();
     cluster.machines[0].start().await;
     let user = &cluster.machines[0].user;

@@ -32,6 +32,21 @@ async fn all_sizes_and_ranges_round_trip() {
 }
 
 #[tokio::test]
+async fn key_rotation_succeeds_while_the_keys_are_being_rewritten() {
+    let node = alone(&[]).await;
+    let http = node.http();
+    http.put("/one", b"kept").ok();
+    for _ in 0..5 {
+        thread::scope(|scope| {
+            for _ in 0..3 {
+                scope.spawn(|| http.call("action:keys.rotate.v1", json!({})));
+            }
+        });
+    }
+    assert_eq!(http.get("/one").ok(), b"kept");
+}
+
+#[tokio::test]
 async fn insertion_is_deduplicated_even_after_restart_and_key_rotation() {
     let mut node = alone(&[]).await;
     let http = node.http();

@@ -3,12 +3,15 @@
 use super::{of_owner, with};
 use crate::{Capsules, Concluded, access::write_need, api, keys::Secret, path::RESERVED};
 use althing_operations::{Context, Nothing, Operation};
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
+
+/// The nodes rewrite the keys too, after a restore, a join or a removal, which is just when people rotate them.
+const ATTEMPTS_MAX: u32 = 4;
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
@@ -51,9 +54,29 @@ async fn rotate(
     context: Context,
     input: RotateInput,
 ) -> Result<Concluded> {
-    let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, Vec::new());
-    let change = capsules.inspect(Freshness::Linearizable, rotate).await?;
-    capsules.conclude(&context, change.unwrap_or_default(), input.sign).await
+    Ok(replace_keys(&capsules, &context, Vec::new(), input.sign).await?.unwrap_or_default())
+}
+
+/// Adds `imported` and a new key. Returns `None` if the realm has no keys.
+async fn replace_keys(
+    capsules: &Arc<Capsules>,
+    context: &Context,
+    imported: Vec<Secret>,
+    client_signs: bool,
+) -> Result<Option<Concluded>> {
+    let mut attempts = 0;
+    loop {
+        attempts += 1;
+        let imported = imported.clone();
+        let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, imported);
+        let Some(change) = capsules.inspect(Freshness::Linearizable, rotate).await? else {
+            return Ok(None);
+        };
+        match capsules.conclude(context, change, client_signs).await {
+            Err(error) if error.kind == Kind::Conflict && attempts < ATTEMPTS_MAX => {}
+            concluded => return concluded.map(Some),
+        }
+    }
 }
 
 /// The unencrypted realm keys.
@@ -100,11 +123,9 @@ async fn import(
     let secrets = secrets.filter(|all| !all.is_empty()).ok_or_else(|| {
         Error::invalid("keys: expected keys of 64 hexadecimal digits; the export is damaged")
     })?;
-    let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, secrets);
-    let change = capsules.inspect(Freshness::Linearizable, rotate).await?.ok_or_else(|| {
+    replace_keys(&capsules, &context, secrets, input.sign).await?.ok_or_else(|| {
         Error::conflict(
             "keys: the realm's current state has no files; restore a later snapshot first",
         )
-    })?;
-    capsules.conclude(&context, change, input.sign).await
+    })
 }

@@ -7,9 +7,9 @@ use crate::{
         events, explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv,
         leases, leave, lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new,
         observe, ocr, ops, outbox, own, packages, page, password, placement, plugins, policy,
-        private, program, programs, readings, receipts, recover, repair, role, salvage, search,
-        semantics, service, share, sidecar, sign, snapshot, spokes, status, test, token, transform,
-        trust, up, worker, zfs,
+        private, proceed, program, programs, readings, receipts, recover, repair, role, salvage,
+        search, semantics, service, share, sidecar, sign, snapshot, spokes, status, test, token,
+        transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -183,6 +183,7 @@ enum Command {
     #[command(subcommand)]
     Snapshot(snapshot::Command),
     Repair(repair::Args),
+    Proceed(proceed::Args),
     Recover(recover::Args),
     Salvage(salvage::Args),
     #[command(subcommand)]
@@ -322,6 +323,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Snapshot(command) => snapshot::run(&context, command).await,
         Command::Repair(args) => repair::run(&context, args).await,
         Command::Salvage(args) => salvage::run(&context, args).await,
+        Command::Proceed(args) => proceed::run(&context, args).await,
         Command::Recover(args) => recover::run(&context, args).await,
         Command::Key(command) => key::run(&context, command).await,
         Command::Outbox(command) => outbox::run(&context, command).await,

@@ -13,7 +13,7 @@ const GROUPS: [(&str, &str); 12] = [
         "Access",
         "token password address private share access grant revoke grants role own key realm-keys",
     ),
-    ("Backups", "backup restore snapshot repair recover salvage"),
+    ("Backups", "backup restore snapshot repair proceed recover salvage"),
     (
         "Cluster",
         "invite uninvite join observe members member promote demote transfer-leader leave semantics",

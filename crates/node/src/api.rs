@@ -4,7 +4,7 @@ pub use crate::{
     config::operations::{ConfigGetInput, ConfigSetInput, Setting},
     doctor::{ClockAccepted, Diagnosis},
     house::{House, Outlook, WithoutInput},
-    membership::{JoinDraft, Left},
+    membership::{JoinDraft, Left, Proceeded},
     names::Names,
     rooms::RoomInput,
     titles::{TitleInput, Titles},
@@ -32,6 +32,8 @@ pub const DOCTOR_CHECK: Op<Nothing, Diagnosis> = Op::new("query:doctor.check.v1"
 pub const NODE_ACCEPT_CLOCK: Op<Nothing, ClockAccepted> = Op::new("action:node.accept_clock.v1");
 /// Removes this node from the realm.
 pub const NODE_LEAVE: Op<Nothing, Left> = Op::new("action:node.leave.v1");
+/// Lets the running members go on without those that they wait for.
+pub const NODE_PROCEED: Op<Nothing, Proceeded> = Op::new("action:node.proceed.v1");
 /// Creates a join token.
 pub const JOIN_DRAFT: Op<Nothing, JoinDraft> = Op::new("action:member.draft_token.v1");
 /// Reports whether anything needs attention.

@@ -94,6 +94,11 @@ fn is_told_to_catch_up(realm: &Realm, members: &MemberList) -> bool {
     let has_leader_answered = members.seen_by.is_some_and(|id| id != me);
     has_leader_answered
         || own.is_some_and(|it| it.history == Comparison::WentBack)
+        || members
+            .members
+            .iter()
+            .flat_map(|it| &it.live)
+            .any(|it| it.history == Comparison::Waiting)
         || !realm.forks().is_empty()
         || realm.refusal().is_some()
         || realm.refusal_as_copy().is_some()

@@ -1,8 +1,10 @@
-//! Membership operations: leaving the realm and drafting join tokens.
+//! Membership operations: leaving the realm, proceeding without absent members, and drafting join tokens.
 
-use crate::{api, removal, tokens::PROGRAM};
+use crate::{api, callers::LOCAL, removal, tokens::PROGRAM};
 use althing_capsules::Capsules;
-use althing_operations::{Context, Nothing, Operation, RequiredGrant, task::spawn, with};
+use althing_operations::{
+    Context, GrantTemplate, Nothing, Operation, RequiredGrant, task::spawn, with,
+};
 use althing_protocol::{Contact, Error, JoinToken, Result, SYS, limits, v1};
 use althing_realm::{MemberShown, Realm};
 use futures::future::try_join_all;
@@ -16,6 +18,13 @@ pub struct Left {
     /// Index of the entry that ended the membership; absent when the node lost contact before it learned the index.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
+}
+
+/// The result of proceeding without the members that are off.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Proceeded {
+    /// Whether any member was waiting. If not, nothing has changed.
+    pub was_waiting: bool,
 }
 
 /// A join token that is not valid yet.
@@ -43,7 +52,25 @@ pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             RequiredGrant::new(SYS, "member_invite"),
             with(capsules.realm(), draft),
         ),
+        Operation::local_action(
+            api::NODE_PROCEED,
+            "Lets the running members go on without those that may have later writes. Only for the caller local.",
+            GrantTemplate::none(),
+            |_| Ok(None::<RequiredGrant>),
+            with(capsules.realm(), proceed),
+        ),
     ]
+}
+
+/// No grant allows this, because the grants themselves may be outdated.
+async fn proceed(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Proceeded> {
+    if context.caller.name != LOCAL {
+        return Err(Error::denied(
+            "proceed: only the caller local may decide this; on a member's machine, run `althing proceed` without a \
+             token file",
+        ));
+    }
+    Ok(Proceeded { was_waiting: realm.proceed().await? })
 }
 
 async fn draft(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<JoinDraft> {

@@ -184,6 +184,7 @@ fn history(live: &MemberNow) -> String {
         (_, Some(fork)) => format!("DIFFERS after entry {}", fork.shared),
         (Comparison::Same, _) => "same".to_owned(),
         (Comparison::WentBack, _) => "went back".to_owned(),
+        (Comparison::Waiting, _) => "may be old".to_owned(),
         (Comparison::OtherResults, _) => "OTHER RESULTS".to_owned(),
         _ => "not compared".to_owned(),
     }

@@ -68,6 +68,7 @@ pub(crate) mod plugins;
 pub(crate) mod policy;
 mod prepare;
 pub(crate) mod private;
+pub(crate) mod proceed;
 pub(crate) mod program;
 mod program_keys;
 pub(crate) mod programs;

@@ -236,6 +236,11 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         }
     }
 
+    /// Whether this node stands for election.
+    pub fn campaigns(&self) -> bool {
+        self.campaigns.load(Ordering::Relaxed)
+    }
+
     /// Sets whether this node stands for election and accepts a transfer of leadership. The default is on. Turning it
     /// off does not make a leader step down: transfer the leadership for that.
     pub fn set_campaigns(&self, on: bool) {

@@ -43,6 +43,8 @@ pub struct LogConfig {
     pub decide_wait_ms: u64,
     /// Followers get a snapshot in place of the entries up to this index. This node can still read those entries.
     pub withheld_upto: Option<u64>,
+    /// Whether this node stands for election from the start. If not, even a sole voter adds nothing to its log.
+    pub campaigns: bool,
 }
 
 impl LogConfig {
@@ -60,6 +62,7 @@ impl LogConfig {
             leader_wait_ms: 10_000,
             decide_wait_ms: 30_000,
             withheld_upto: None,
+            campaigns: true,
         }
     }
 
@@ -82,6 +85,7 @@ impl LogConfig {
             heartbeat_interval: self.heartbeat_ms,
             election_timeout_min: self.election_ms,
             election_timeout_max: self.election_max_ms(),
+            enable_elect: self.campaigns,
             // Pre-vote stops a rejoining node from deposing the leader with a higher term.
             enable_pre_vote: Some(true),
             // A restarted leader must be elected again. Its saved commit index, and so its state, may lack writes that

@@ -134,10 +134,10 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             store,
             replica,
             fault,
+            campaigns: Arc::new(AtomicBool::new(config.campaigns)),
             config: Arc::new(config),
             compacting: Arc::default(),
             reading: Arc::default(),
-            campaigns: Arc::new(AtomicBool::new(true)),
             call,
         };
         if let Err(error) = log.come_up(start).await {
@@ -163,6 +163,12 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
                 Err(error) => return Err(self.fault.error(error)),
             }
         }
+        if self.config.campaigns { self.campaign().await } else { Ok(()) }
+    }
+
+    /// Lets this node stand for election. If it is the only voter, waits until it leads and has replayed its log.
+    pub async fn campaign(&self) -> Result<()> {
+        self.set_campaigns(true);
         let me = self.config.node;
         let voters = self
             .engine

@@ -107,12 +107,20 @@ pub(crate) fn free_bytes(dir: &Path) -> Option<u64> {
 
 /// Replaces the file at `path` durably. A crash leaves the old file or the new one.
 pub(crate) fn write_whole(path: &Path, bytes: &[u8]) -> Result<()> {
+    write_whole_with(path, |_| bytes)
+}
+
+/// Like [`write_whole`], for contents that depend on the new file's metadata.
+pub(crate) fn write_whole_with<B: AsRef<[u8]>>(
+    path: &Path,
+    contents: impl FnOnce(&fs::Metadata) -> B,
+) -> Result<()> {
     let write = || {
         let unfinished = path.with_extension("new");
         let mut options = File::options();
         let mut file =
             options.write(true).create(true).truncate(true).mode(0o600).open(&unfinished)?;
-        file.write_all(bytes)?;
+        file.write_all(contents(&file.metadata()?).as_ref())?;
         file.sync_all()?;
         fs::rename(unfinished, path)?;
         File::open(path.parent().unwrap_or(path))?.sync_all()

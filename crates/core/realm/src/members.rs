@@ -99,7 +99,8 @@ pub struct MemberNow {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub misses: Vec<u64>,
     /// Result of the last history comparison with the reporting member, if any. `went-back`: the member started from an
-    /// old copy of its data and has not caught up. `other-results`: the same entries produced different results.
+    /// old copy of its data and has not caught up. `waiting`: it may have, and waits for the members that would
+    /// know. `other-results`: the same entries produced different results.
     #[serde(default, skip_serializing_if = "Comparison::is_missing")]
     pub history: Comparison,
     /// Details of the fork, if the member's history has diverged.

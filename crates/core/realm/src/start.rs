@@ -154,6 +154,7 @@ impl Opening {
         };
         core.progress.replay_ends_at(replayed);
         core.verified.check_after(log.last()?.unwrap_or(0));
+        let is_held_back = !log.campaigns();
         history::begin_run(&core, &log).await?;
         core.cluster.log.store(Some(Arc::new(log.clone())));
         let passed = intake::passed(Arc::clone(&core), self.arrivals);
@@ -169,6 +170,10 @@ impl Opening {
         };
         let running = Running { apply, flusher, queries, proposer, housekeeping, cluster };
         *realm.running.lock() = Some(running);
+        if is_held_back && let Err(error) = history::campaign_after_first_poll(&realm.core).await {
+            let error = realm.core.stop.reason().map_or(error, crate::halt::stopped);
+            return realm.shutdown().await.and(Err(error));
+        }
         Ok(realm)
     }
 }
@@ -223,6 +228,7 @@ async fn open_log(config: LogConfig, replica: Arc<LogReplica>) -> Result<RealmLo
     if begun && !restored {
         history::refill(&replica, &config).await?;
     }
+    let config = LogConfig { campaigns: history::may_campaign_at_start(&replica.core), ..config };
     let gate = history::Gate(Arc::clone(&replica.core));
     let log = RealmLog::start_in_dir(config, Arc::clone(&replica), gate, start).await?;
     if restored {

@@ -1,5 +1,6 @@
 //! The reasons why a node should not lead.
 
+use crate::cluster::history::Doubt;
 use althing_protocol::{Hash, UnfitCause};
 use std::fmt;
 
@@ -10,6 +11,8 @@ pub(crate) enum Unfit {
     Stopped(String),
     /// The node started from an old copy of its data.
     WentBack,
+    /// The node may be an old copy, and waits for the members that would know.
+    Waiting(Doubt),
     DiskLow,
     /// The apply thread is blocked on a missing image.
     AwaitsImage(Hash),
@@ -28,7 +31,7 @@ impl Unfit {
             Self::DiskLow => UnfitCause::DiskLow,
             Self::AwaitsImage(_) => UnfitCause::AwaitsImage,
             Self::Compiling(_) => UnfitCause::Compiling,
-            Self::WentBack | Self::AwaitsContents(_) => UnfitCause::Other,
+            Self::WentBack | Self::Waiting(_) | Self::AwaitsContents(_) => UnfitCause::Other,
             Self::WrongClock(_) => UnfitCause::WrongClock,
         }
     }
@@ -40,6 +43,8 @@ impl fmt::Display for Unfit {
         match self {
             Self::Stopped(reason) => write!(f, "its realm stopped: {reason}"),
             Self::WentBack => f.write_str("it was started from an old copy of its data"),
+            Self::Waiting(Doubt::Copied) => f.write_str("its data directory was copied"),
+            Self::Waiting(Doubt::LongOff) => f.write_str("its data is more than a day old"),
             Self::DiskLow => f.write_str("too little of its disk is free"),
             Self::AwaitsImage(hash) => write!(f, "it waits for image {hash}"),
             Self::Compiling(hash) => write!(f, "it compiles image {hash}"),

@@ -107,6 +107,32 @@ fn went_back(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
     Some(problem.since(since_us).command("althing members"))
 }
 
+/// Returns the members that may be old copies, and wait for those that are off.
+pub(super) fn waiting_members(facts: &Facts) -> impl Iterator<Item = &MemberFacts> {
+    facts.answering().filter(|member| member.history() == Comparison::Waiting)
+}
+
+/// Explains why a majority that is running does not go on.
+pub(super) fn waiting(facts: &Facts) -> Option<Problem> {
+    let member = waiting_members(facts).next()?;
+    let absent = facts.members.iter().filter(|it| it.silent_since_us.is_some());
+    let absent = Vec::from_iter(absent.map(|it| it.name.as_str())).join(" and ");
+    if absent.is_empty() {
+        return None;
+    }
+    let title = format!("{} waits for {absent}", member.name);
+    let reason = format!(
+        "It may be an old image: {}. If so, only {absent} may have the later writes, such as a revocation. Meanwhile \
+         nothing is written, no device is switched, and only the machines' own command lines have access.",
+        member.unfit().unwrap_or("its data may be old")
+    );
+    let remedy = format!(
+        "Start {absent}, and the realm goes on by itself. If you cannot, or you know that no old image was put back, \
+         run the command on this machine."
+    );
+    Some(Problem::new("members-awaited", title, reason, remedy).command("althing proceed"))
+}
+
 fn other_results(member: &MemberFacts) -> Problem {
     let title = format!("{} gets different results from the same entries", member.name);
     let reason = "Its state or the leader's is wrong, perhaps through faulty memory.";

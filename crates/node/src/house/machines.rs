@@ -53,6 +53,9 @@ fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State,
         _ if member.history() == Comparison::WentBack && !member.has_stopped() => {
             (State::CatchingUp, "started from an old copy")
         }
+        _ if member.history() == Comparison::Waiting && !member.has_stopped() => {
+            (State::CatchingUp, "waits for the others")
+        }
         Some(why) => (State::Unfit, why),
         None if is_new || is_behind || is_stalled => (State::CatchingUp, "catching up"),
         None if leads => (State::Well, "leads"),

@@ -106,6 +106,9 @@ fn of_other_machines(facts: &Facts) -> impl Iterator<Item = Problem> {
 }
 
 fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Problem> {
+    if quorum.is_there() && history::waiting_members(facts).next().is_some() {
+        return history::waiting(facts);
+    }
     // Do not suggest the usual recovery during a fork, because it would discard the other side's writes.
     if !facts.forks.is_empty() {
         return None;
@@ -142,7 +145,8 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> 
     let since_us =
         member.silent_since_us.filter(|_| !member.is_often_off() && member.fork().is_none())?;
     let mut reason = format!("It has not responded since {}.", words::time(since_us, facts.now_us));
-    if member.votes() && quorum.answering == quorum.needed {
+    let can_write = history::waiting_members(facts).next().is_none();
+    if can_write && member.votes() && quorum.answering == quorum.needed {
         reason.push_str(" If one more machine fails, nothing can be written.");
     }
     let mut remedy = rejoined_remedy(facts, member).unwrap_or_else(|| start_remedy(quorum, member));
@@ -184,8 +188,8 @@ fn rejoined_remedy(facts: &Facts, member: &MemberFacts) -> Option<String> {
 }
 
 fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
-    let only_went_back = member.history() == Comparison::WentBack && !member.has_stopped();
-    if member.silent_since_us.is_some() || only_went_back {
+    let is_held_back = matches!(member.history(), Comparison::WentBack | Comparison::Waiting);
+    if member.silent_since_us.is_some() || (is_held_back && !member.has_stopped()) {
         return None;
     }
     let id = member.shown.id;

@@ -1,6 +1,6 @@
 //! Generates the two-sentence summary of the cluster status.
 
-use super::{EffectKind, Facts, Machine, Quorum, counted, outlook, room};
+use super::{EffectKind, Facts, Machine, Quorum, counted, history, outlook, room};
 use crate::doctor::Finding;
 use althing_context::words::{capital, count};
 use althing_realm::Comparison;
@@ -20,7 +20,9 @@ pub(super) fn sentence(
     let shares_disk =
         facts.capsules.paths > 0 && facts.last_backup.as_ref().is_some_and(|it| it.is_on_data_disk);
     let mut effects = machines.iter().flat_map(|machine| machine.without.iter().flatten());
-    if let Some(it) = facts.silences.iter().find(|silence| silence.reason.is_some()) {
+    if let Some(it) = history::waiting_members(facts).next() {
+        format!("{} waits for the other machines.", it.name)
+    } else if let Some(it) = facts.silences.iter().find(|silence| silence.reason.is_some()) {
         format!("The sensor {} at {} has no values.", it.plugin, it.node)
     } else if facts.capsules.paths > 0 && facts.last_backup.as_ref().is_none_or(|it| !it.capsules) {
         "Nothing is broken, but the files have no backup.".to_owned()
@@ -56,6 +58,9 @@ pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail
         return format!(
             "{answering} of {voters} machines {verb} responding, and writes need {needed}."
         );
+    }
+    if history::waiting_members(facts).next().is_some() {
+        return "Nothing can be written until the others have answered.".to_owned();
     }
     if !facts.unsalvaged.is_empty() {
         return "The realm still lacks the writes from the other side of a split.".to_owned();

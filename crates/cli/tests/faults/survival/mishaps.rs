@@ -1,5 +1,5 @@
-//! Injects operator mistakes into random clusters. Every acknowledged write must reach all members, or `althing status`
-//! must report a split.
+//! Injects operator mistakes into random clusters. Every acknowledged write must reach all members, and none of these
+//! mistakes may split the realm.
 //!
 //! `ALTHING_FAULT_SEED=N` overrides the default seeds.
 
@@ -174,19 +174,15 @@ impl House {
         self.acknowledged.iter().all(|key| listed.contains(&format!("{key:?}")))
     }
 
-    /// Waits until all members have every write or all report a split. Returns `true` for a split.
-    async fn is_split(&self) -> bool {
-        let machines = &self.cluster.machines;
-        let mut is_split = false;
-        until("each write is on all members, or each names the split", async || {
-            let statuses: Vec<_> = machines.iter().map(|it| it.user.run(&["status"]).out).collect();
-            is_split = statuses.iter().all(|said| said.contains(SPLIT));
-            let is_settled =
-                statuses.iter().all(|it| !it.contains("WAITS FOR") && !it.contains(SPLIT));
-            is_split || (is_settled && machines.iter().all(|it| self.has_all_writes(it)))
+    async fn until_all_have_every_write(&self) {
+        until("each write is on all members", async || {
+            self.cluster.machines.iter().all(|machine| {
+                let status = machine.user.run(&["status"]).out;
+                assert!(!status.contains(SPLIT), "{status}");
+                !status.contains("WAITS FOR") && self.has_all_writes(machine)
+            })
         })
         .await;
-        is_split
     }
 }
 
@@ -197,16 +193,9 @@ async fn live_through_mishaps(voters: usize, usual_seed: u64) {
     house.lots.shuffle(&mut mishaps);
     for mishap in mishaps {
         house.suffer(mishap).await;
-        if house.is_split().await {
-            assert!(matches!(mishap, OldImage), "{mishap:?} has split the realm");
-            eprintln!("the realm has split, so a new one takes the other mishaps");
-            let seed = house.lots.below(1 << 30) as u64;
-            drop(house);
-            house = House::build(voters, seed).await;
-        } else {
-            // Also check liveness, since a stalled cluster would pass trivially.
-            says(house.cluster.running(), "kv put /alive 1");
-        }
+        house.until_all_have_every_write().await;
+        // Also check liveness, since a stalled cluster would pass trivially.
+        says(house.cluster.running(), "kv put /alive 1");
     }
 }
 

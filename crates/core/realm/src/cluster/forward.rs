@@ -4,7 +4,7 @@
 //! leader changes. Once any attempt may have taken effect, a later rejection is reported as `unavailable`.
 
 use super::{
-    Cluster, history, kind,
+    Cluster, Comparison, history, kind,
     live::{InLog, LiveMember},
     message::Outcomes,
     semantics::name_old_leader,
@@ -127,7 +127,10 @@ impl Core {
                     let asked = self.cluster.while_it_leads(id, sent).boxed().await;
                     asked.map_err(Failed::Said).and_then(read)
                 }
-                Leader::Nowhere => Err(Failed::NotBegun(no_leader())),
+                Leader::Nowhere => {
+                    let why = self.cluster.history.check_current().err();
+                    Err(Failed::NotBegun(why.unwrap_or_else(no_leader)))
+                }
             };
             let error = match tried.map_err(|failed| tries.after(failed)) {
                 Ok(outcomes) => return Ok(outcomes),
@@ -208,15 +211,15 @@ impl Cluster {
         loop {
             // A read waiting on the only other voter fails if that voter leaves. A retry then succeeds locally.
             let was_alone = self.is_alone();
-            let tried = match self.leader()? {
-                _ if self.history.has_gone_back() => Err(history::not_caught_up()),
-                Leader::Here => {
+            let tried = match self.history.check_current().and(Ok(self.leader()?)) {
+                Err(error) => Err(error),
+                Ok(Leader::Here) => {
                     let log = self.log()?;
                     let asked = self.while_quorum_answers(log.read_index()).await;
                     asked.and_then(|index| index.map_err(Error::from))
                 }
-                Leader::At(id) => self.while_it_leads(id, self.read_index_of(id)).await,
-                Leader::Nowhere => Err(no_leader()),
+                Ok(Leader::At(id)) => self.while_it_leads(id, self.read_index_of(id)).await,
+                Ok(Leader::Nowhere) => Err(no_leader()),
             };
             match tried {
                 Err(error) if error.kind == Kind::Unavailable && !was_alone => {
@@ -266,13 +269,19 @@ impl Cluster {
         })
     }
 
-    /// Returns a no-quorum error if at least half of the voters are unresponsive. Returns `None` within `AWAY_WAIT` of
-    /// `asked`, because they may have just reconnected.
+    /// Returns a no-quorum error if at least half of the voters are unresponsive, or a voter waits for a member that is.
+    /// Returns `None` within `AWAY_WAIT` of `asked`, because they may have just reconnected.
     fn quorum_is_away(&self, asked: Instant) -> Option<Error> {
         if asked.elapsed() < AWAY_WAIT {
             return None;
         }
         let live = self.live_report(None).ok()?;
+        let members = || live.members.values();
+        if members().any(|it| it.history() == Comparison::Waiting)
+            && members().any(|it| it.silence().is_some())
+        {
+            return Some(history::waiting().retry_after_ms(AWAY_RETRY_MS));
+        }
         let directory = self.links.directory();
         let votes = |member: &&LiveMember| member.in_log() == InLog::Voter;
         let voters = live.members.values().filter(votes).count();

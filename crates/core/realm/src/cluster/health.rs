@@ -181,6 +181,9 @@ impl Core {
         if self.cluster.history.has_gone_back() {
             return Some(Unfit::WentBack);
         }
+        if let Some(doubt) = self.cluster.history.doubt() {
+            return Some(Unfit::Waiting(doubt));
+        }
         if self.disk.is_low() {
             return Some(Unfit::DiskLow);
         }
@@ -207,14 +210,15 @@ impl Core {
 pub(crate) async fn run(core: Arc<Core>) {
     let mut ticks = every(TICK);
     let mut said: Option<(String, Instant)> = None;
-    let mut campaigns = true;
     loop {
         ticks.tick().await;
         let Ok(log) = core.cluster.log() else { continue };
         let standing = log.standing();
         let is_leaderless = core.cluster.leader_in_reach(&standing).is_none();
-        let asks =
-            standing.leads || is_leaderless || !campaigns || core.cluster.history.has_gone_back();
+        let asks = standing.leads
+            || is_leaderless
+            || !log.campaigns()
+            || !core.cluster.history.is_current();
         note_since(&core.cluster.pulse.asks_since, asks);
         note_since(&core.cluster.pulse.leaderless_since, is_leaderless);
         core.cluster.elections.term_is(standing.term);
@@ -232,10 +236,10 @@ pub(crate) async fn run(core: Arc<Core>) {
             core.cluster.pulse.refused_with(&[]);
         }
         let unfit = core.why_cannot_lead().map(|unfit| unfit.to_string());
-        // A sole voter campaigns even when unfit, because nobody else can lead.
-        let may = unfit.is_none() || standing.members.voters.len() <= 1;
-        if may != campaigns {
-            campaigns = may;
+        // A sole voter campaigns even when unfit, because nobody else can lead, unless its log may lack entries.
+        let has_whole_log = standing.leads || core.cluster.history.is_current();
+        let may = unfit.is_none() || (voters.len() <= 1 && has_whole_log);
+        if may != log.campaigns() {
             log.set_campaigns(may);
         }
         let Some(why) = unfit.filter(|_| !may) else { continue };

@@ -158,8 +158,6 @@ impl Cluster {
                 _ => InLog::Not,
             };
             if id == self.me {
-                let has_gone_back = self.history.has_gone_back();
-                let history = if has_gone_back { Comparison::WentBack } else { Comparison::Same };
                 return LiveMember {
                     in_log: in_log.into(),
                     behind: standing.leads.then_some(0),
@@ -167,7 +165,7 @@ impl Cluster {
                     health: own.clone(),
                     clock_us: Some(0),
                     stalled_ms: None,
-                    history: history.into(),
+                    history: self.history.own_comparison().into(),
                     fork: None,
                 };
             }

@@ -192,9 +192,10 @@ impl Cluster {
         Ok(Self { me, identity, links, alternatives, history, lines, ..Self::default() })
     }
 
-    /// Whether this node was the leader at the last check, at most half a second ago.
+    /// Whether this node was the leader at the last check, at most half a second ago. An old copy of a leader believes
+    /// that it still leads, and must not act on its state.
     pub(crate) fn leads(&self) -> bool {
-        self.leads.load(Ordering::Relaxed)
+        self.leads.load(Ordering::Relaxed) && self.history.is_current()
     }
 
     fn others(&self) -> Vec<u64> {

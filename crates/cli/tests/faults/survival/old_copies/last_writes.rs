@@ -1,6 +1,6 @@
 //! Tests the writes between an image and a power cut, which no disk records as acknowledged.
 
-use super::{owners, salvage};
+use super::{owners, proceed, salvage};
 use crate::survival::{SPLIT, cut_power, put_image_back, says, take_image, until_status_says};
 use althing_harness::{Cluster, Machine};
 use althing_testing::until;
@@ -28,6 +28,7 @@ async fn image_just_before(write: &str) -> Cluster {
     for place in [1, 2] {
         cluster.machines[place].start().await;
     }
+    proceed(&cluster.machines[1]).await;
     says(&cluster.machines[1], "kv put /other side");
     cluster
 }

@@ -2,6 +2,7 @@
 
 mod exposed;
 mod last_writes;
+mod waiting;
 
 use super::{
     MAY_FAIL, SPLIT, WENT_BACK, copy, cut_power, put_image_back, says, take_cold_image, take_image,
@@ -40,6 +41,14 @@ async fn compare(cluster: &Cluster) {
         })
         .await;
     }
+}
+
+/// Tells a machine that waits for absent members to go on without them.
+async fn proceed(machine: &Machine) {
+    until("a majority is running", async || {
+        machine.user.run(&["proceed", "--yes"]).out.contains("goes on without")
+    })
+    .await;
 }
 
 /// Follows the steps of `althing salvage --help` for the machine at `place`. Returns the output of the last one.
@@ -149,6 +158,7 @@ async fn lose_the_last_write(cluster: &mut Cluster) {
     for place in [1, 2] {
         cluster.machines[place].start().await;
     }
+    proceed(&cluster.machines[1]).await;
     says(&cluster.machines[1], "kv put /other side");
 }
 
@@ -207,6 +217,7 @@ async fn fork_is_reported_everywhere_after_log_truncation_and_both_sides_are_kep
 
     put_image_back(&cluster.machines[0]);
     cluster.machines[0].start().await;
+    proceed(&cluster.machines[0]).await;
     says(&cluster.machines[0], "kv put /both ours");
     until("a put", async || http.put("/both.txt", &ours).success().is_some()).await;
     cluster.cut_logs().await;

@@ -11,6 +11,7 @@ use super::{
 use crate::{
     blocking_with,
     cluster::{kind, message},
+    now_us,
     realm::Core,
     replica::RealmLog,
 };
@@ -91,6 +92,11 @@ pub(super) struct Account {
     pub(super) followers: Vec<u64>,
     #[prost(bool, tag = "8")]
     pub(super) has_replaced_writes: bool,
+    /// Whether the member may be an old copy, and waits for a [witness](super::witness).
+    #[prost(bool, tag = "9")]
+    pub(super) is_waiting: bool,
+    #[prost(bool, tag = "10")]
+    pub(super) is_witness: bool,
 }
 
 impl Account {
@@ -107,6 +113,7 @@ impl Account {
         followers
             .retain(|_, it| it.heard_ms_ago.is_some_and(|ms| Duration::from_millis(ms) <= lately));
         let voters = log.membership().voters.into_iter().collect();
+        let is_waiting = core.cluster.history.doubt().is_some();
 
         let memory = core.cluster.history.memory.get();
         // After a fork or a restart, the log may end with acknowledged but unapplied writes.
@@ -126,6 +133,8 @@ impl Account {
             voters,
             followers: followers.into_keys().collect(),
             has_replaced_writes: core.cluster.history.has_replaced_writes.load(Ordering::Relaxed),
+            is_waiting,
+            is_witness: core.cluster.history.vigil.is_witness(now_us()),
         })
     }
 }
@@ -221,6 +230,8 @@ async fn examine(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Compar
     remember(core, member, &answer, fork, known).await;
     if answer.account.has_gone_back {
         comparison = Comparison::WentBack;
+    } else if answer.account.is_waiting {
+        comparison = Comparison::Waiting;
     }
     Ok(Compared { answered, upto: ours.last, comparison, account: Some(answer.account) })
 }

@@ -52,9 +52,7 @@ impl Gate {
     }
 
     async fn compare_once(&self, member: u64) -> Result<()> {
-        let mut has_asked_all = self.0.cluster.history.has_asked_all.subscribe();
-        // The sender lives as long as `self`.
-        let _ = has_asked_all.wait_for(|has| *has).await;
+        self.0.cluster.history.until_all_are_asked().await;
         if self.0.cluster.is_compared(member) { Ok(()) } else { compare(&self.0, member).await }
     }
 }

@@ -2,7 +2,7 @@
 //! restore.
 //!
 //! ```text
-//! "althing history 1\n" ‖ Memory, as protobuf ‖ BLAKE3 of both (32)
+//! "althing history 1\n" ‖ Memory and Stamp, as protobuf ‖ BLAKE3 of all that (32)
 //! ```
 
 use super::{
@@ -10,8 +10,9 @@ use super::{
     past::{Mark, Past},
     replaced::Tail,
     spans::Span,
+    stamp::{Doubt, Stamp},
 };
-use crate::disk::write_whole;
+use crate::{disk::write_whole_with, now_us};
 use althing_protocol::{Error, Result, if_exists};
 use parking_lot::Mutex;
 use prost::Message;
@@ -48,6 +49,9 @@ pub(super) struct Memory {
     /// Writes from before a restart, until they are committed or replaced.
     #[prost(message, repeated, tag = "7")]
     pub(super) tails: Vec<Tail>,
+    /// Set from a doubtful start until the wait for a witness ends, so that another restart does not end it.
+    #[prost(enumeration = "Doubt", optional, tag = "8")]
+    pub(super) doubt: Option<i32>,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
@@ -72,14 +76,17 @@ impl MemoryFile {
     /// Loads the history file. If it is missing or corrupt, peers treat this node as rolled back, which is safe.
     pub(super) fn open(realm_dir: &Path) -> Result<Self> {
         let path = realm_dir.join("log").join("history");
-        let bytes = if_exists(fs::read(&path))
+        let read = || Ok((fs::read(&path)?, fs::metadata(&path)?));
+        let found = if_exists(read())
             .map_err(|error| Error::unavailable(format!("{}: {error}", path.display())))?;
-        let memory = bytes.as_deref().and_then(decode);
-        if bytes.is_some() && memory.is_none() {
+        let Some((bytes, file)) = found else { return Ok(Self { path, ..Self::default() }) };
+        let (saved, stamp) = decode(&bytes).unwrap_or_else(|| {
             tracing::warn!(file = %path.display(), "the file is damaged, and will be replaced");
-        }
-        let memory = memory.unwrap_or_default();
-        Ok(Self { path, current: memory.clone().into(), saved: memory.into(), ..Self::default() })
+            Default::default()
+        });
+        let doubt = stamp.doubt(Stamp::of(&file, now_us())).map(i32::from).or(saved.doubt);
+        let current = Memory { doubt, ..saved.clone() };
+        Ok(Self { path, current: current.into(), saved: saved.into(), ..Self::default() })
     }
 
     pub(super) fn get(&self) -> impl Deref<Target = Memory> {
@@ -99,7 +106,7 @@ impl MemoryFile {
         change(&mut next);
         if next != *saved {
             *self.last_try.lock() = Some(Instant::now());
-            write_whole(&self.path, &encode(&next))?;
+            write_whole_with(&self.path, |file| encode(&next, Stamp::of(file, now_us())))?;
             *saved = next;
         }
         self.update(change);
@@ -117,16 +124,16 @@ impl MemoryFile {
     }
 }
 
-fn encode(memory: &Memory) -> Vec<u8> {
-    let mut bytes = [HEADER, &memory.encode_to_vec()].concat();
+fn encode(memory: &Memory, stamp: Stamp) -> Vec<u8> {
+    let mut bytes = [HEADER, &memory.encode_to_vec(), &stamp.encode_to_vec()].concat();
     bytes.extend(blake3::hash(&bytes).as_bytes());
     bytes
 }
 
-fn decode(bytes: &[u8]) -> Option<Memory> {
+fn decode(bytes: &[u8]) -> Option<(Memory, Stamp)> {
     let (content, hash) = bytes.split_last_chunk::<32>()?;
     let message = content.strip_prefix(HEADER).filter(|_| blake3::hash(content) == *hash)?;
-    Memory::decode(message).ok()
+    Memory::decode(message).ok().zip(Stamp::decode(message).ok())
 }
 
 #[cfg(test)]
@@ -138,12 +145,34 @@ mod tests {
         let mut memory = Memory::default();
         memory.past.begin_run(7, 40);
         memory.marks.insert(2, memory.past.mark(39));
-        let bytes = encode(&memory);
-        assert_eq!(decode(&bytes), Some(memory));
+        let stamp = Stamp::of(&fs::metadata(".").unwrap(), 1);
+        let bytes = encode(&memory, stamp);
+        assert_eq!(decode(&bytes), Some((memory, stamp)));
         for at in 0..bytes.len() {
             let mut flipped = bytes.clone();
             flipped[at] ^= 1;
             assert_eq!((decode(&flipped), decode(&bytes[..at])), (None, None));
+        }
+    }
+
+    #[test]
+    fn a_copy_stays_in_doubt_across_restarts_but_a_moved_folder_is_the_original() {
+        let dir = tempfile::tempdir().unwrap();
+        let [first, moved, copied] = ["first", "moved", "copied"].map(|it| dir.path().join(it));
+        let start = |realm_dir: &Path| {
+            let file = MemoryFile::open(realm_dir).unwrap();
+            file.commit(|memory| memory.past.begin_run(7, 40)).unwrap();
+            file.get().doubt
+        };
+        for realm_dir in [&first, &copied] {
+            fs::create_dir_all(realm_dir.join("log")).unwrap();
+        }
+        assert_eq!(start(&first), None);
+        fs::copy(first.join("log/history"), copied.join("log/history")).unwrap();
+        fs::rename(&first, &moved).unwrap();
+        assert_eq!(start(&moved), None);
+        for _ in 0..2 {
+            assert_eq!(start(&copied), Some(Doubt::Copied.into()));
         }
     }
 

@@ -8,6 +8,7 @@
 //!   gate     no Raft traffic before a comparison        spans   fingerprints for truncated entries
 //!   past     detects that this node was rolled back     memory  persists this module's state
 //!   rejoin   decides when a rolled-back node rejoins    refill  a sole voter fetches lost entries
+//!   stamp    tells that this node may be an old copy    witness makes such a node wait for the others
 //!   introduction  sends the member list to a node rolled back to before the others joined
 //!   replaced      saves writes from just before a power cut that Raft overwrote
 //! ```
@@ -22,6 +23,8 @@ mod refill;
 mod rejoin;
 mod replaced;
 mod spans;
+mod stamp;
+mod witness;
 
 pub(super) use compare::{answer, compare};
 pub(crate) use gate::Gate;
@@ -30,6 +33,8 @@ pub(super) use refill::entries;
 pub(crate) use refill::refill;
 pub use replaced::ReplacedWrites;
 pub(crate) use spans::note_cut;
+pub(crate) use stamp::Doubt;
+pub(super) use witness::waiting;
 
 use super::Cluster;
 use crate::{Realm, blocking_with, now_us, realm::Core, replica::RealmLog};
@@ -53,6 +58,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::watch;
+use witness::Vigil;
 
 /// How long a comparison stays valid. Members compare every second.
 const FRESH: Duration = Duration::from_secs(5);
@@ -72,6 +78,7 @@ pub enum Comparison {
     WentBack = 2,
     OtherResults = 3,
     Forked = 4,
+    Waiting = 5,
 }
 
 impl Comparison {
@@ -131,6 +138,7 @@ pub(crate) struct History {
     /// Time of the last poll, in hours since the Unix epoch.
     hour: AtomicU64,
     has_replaced_writes: AtomicBool,
+    vigil: Vigil,
 }
 
 #[derive(Clone)]
@@ -160,10 +168,36 @@ impl History {
         self.memory.get().past.setback.is_some()
     }
 
+    /// What this node reports about its own history.
+    pub(super) fn own_comparison(&self) -> Comparison {
+        if self.has_gone_back() {
+            Comparison::WentBack
+        } else if self.doubt().is_some() {
+            Comparison::Waiting
+        } else {
+            Comparison::Same
+        }
+    }
+
+    /// Whether this node has no reason to think that it lacks writes that it acknowledged.
+    pub(super) fn is_current(&self) -> bool {
+        self.own_comparison() == Comparison::Same
+    }
+
     /// # Errors
-    /// `unavailable` until this node has caught up after a rollback.
+    /// `unavailable` unless this node [is current](Self::is_current).
     pub(super) fn check_current(&self) -> Result<()> {
-        if self.has_gone_back() { Err(not_caught_up()) } else { Ok(()) }
+        match self.own_comparison() {
+            Comparison::WentBack => Err(not_caught_up()),
+            Comparison::Waiting => Err(waiting()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Waits until each member has had a chance to report that this node was rolled back.
+    async fn until_all_are_asked(&self) {
+        // The sender lives as long as `self`.
+        let _ = self.has_asked_all.subscribe().wait_for(|has| *has).await;
     }
 
     /// # Errors
@@ -207,12 +241,33 @@ impl Cluster {
     }
 }
 
-pub(super) fn not_caught_up() -> Error {
+fn not_caught_up() -> Error {
     Error::unavailable(
         "this node was started from an old copy of its data, and has not caught up yet; try again, or see `althing \
          status`",
     )
     .retry_after_ms(500)
+}
+
+/// Whether this node may stand for election before it has asked the others. An election adds an entry, which on an old
+/// copy would contradict the entries that they have.
+pub(crate) fn may_campaign_at_start(core: &Core) -> bool {
+    let cluster = &core.cluster;
+    // The log is not replayed yet, so the state may lack the members that joined last.
+    let remembers_others = !cluster.history.memory.get().marks.is_empty();
+    let has_nobody_to_ask =
+        cluster.observes() || (cluster.others().is_empty() && !remembers_others);
+    if has_nobody_to_ask {
+        cluster.history.memory.update(|memory| memory.doubt = None);
+    }
+    has_nobody_to_ask || cluster.history.is_current()
+}
+
+/// Completes the start of a node that could not campaign at once. The first poll usually clears it.
+pub(crate) async fn campaign_after_first_poll(core: &Core) -> Result<()> {
+    let history = &core.cluster.history;
+    history.until_all_are_asked().await;
+    if history.is_current() { core.cluster.log()?.campaign().await } else { Ok(()) }
 }
 
 /// Records this startup. Must run before the node reports its log to any member.
@@ -250,6 +305,9 @@ pub(super) async fn after_poll(core: &Arc<Core>) {
     let History { memory, has_asked_all, .. } = &core.cluster.history;
     if let Err(error) = rejoin::rejoin(core).await {
         tracing::warn!(%error, "recording that this node has caught up failed");
+    }
+    if let Err(error) = witness::review(core).await {
+        tracing::warn!(%error, "checking whether this node must wait for other members failed");
     }
     has_asked_all.send_replace(true);
     if let Err(error) = replaced::review(core).await {

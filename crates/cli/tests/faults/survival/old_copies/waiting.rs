@@ -1,0 +1,128 @@
+//! Tests that an old image does not go on with machines that were off, and that ordinary restarts still do.
+
+use super::{compare, proceed, voter_and_learner};
+use crate::{
+    jobs::clocks::Clock,
+    survival::{
+        MAY_FAIL, cut_power, put_image_back, says, take_cold_image, take_image, until_status_says,
+    },
+};
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
+use std::{array, fs};
+
+const PROCEED: &str = "althing proceed";
+const DAY_S: i64 = 86_400;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_old_image_and_a_machine_that_was_off_do_not_undo_a_revocation() {
+    let mut cluster = Cluster::of(3).await;
+    let token = cluster.machines[0].user.path("ben").display().to_string();
+    says(&cluster.machines[0], &format!("token new ben --role household --out {token}"));
+    says(&cluster.machines[0], "kv put /key secret");
+    cluster.agree().await;
+    cluster.machines[2].terminate();
+    take_cold_image(&mut cluster.machines[1]).await;
+    says(&cluster.machines[0], "token revoke ben");
+    cut_power(&mut cluster.machines);
+    put_image_back(&cluster.machines[1]);
+    // A second start must not clear the doubt.
+    cluster.machines[1].start().await;
+    assert!(cluster.machines[1].user.fails(&["proceed", "--yes"]).2.contains("1 of its 3 voters"));
+    cluster.machines[1].terminate();
+    for place in [1, 2] {
+        cluster.machines[place].start().await;
+    }
+
+    let as_ben = |read| ["--token-file", &token, "--read", read, "kv", "get", "/key"];
+    for machine in &cluster.machines[1..] {
+        let said = until_status_says(machine, PROCEED).await;
+        assert!(said.contains("its data directory was copied"), "{said}");
+        assert!(!said.contains("recover") && !said.contains("agree"), "{said}");
+        let refusal = machine.user.fails(&as_ben("local")).2;
+        assert!(refusal.contains("who still has access"), "{refusal}");
+    }
+
+    cluster.machines[0].start().await;
+    until_status_says(&cluster.machines[1], &format!("3 machines agree. {MAY_FAIL}")).await;
+    for machine in &cluster.machines {
+        assert_eq!(says(machine, "kv get /key"), "secret");
+        assert_eq!(machine.user.fails(&as_ben("linearizable")).1, "denied");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_image_of_the_sole_voter_waits_for_its_learner_and_loses_nothing() {
+    let mut cluster = voter_and_learner(&[]).await;
+    compare(&cluster).await;
+    cluster.machines[0].pause();
+    take_image(&cluster.machines[0]);
+    cluster.machines[0].resume();
+    // The learner has not yet saved its memory of this write.
+    let memory = cluster.machines[1].data().join("realm/log/history");
+    let before = fs::read(&memory).unwrap();
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    cluster.agree().await;
+    cut_power(&mut cluster.machines);
+    fs::write(memory, before).unwrap();
+    put_image_back(&cluster.machines[0]);
+    cluster.machines[0].start().await;
+    until_status_says(&cluster.machines[0], PROCEED).await;
+    let refusal = cluster.machines[0].user.fails(&["kv", "put", "/other", "side"]).2;
+    assert!(refusal.contains("waits for the members that are off"), "{refusal}");
+
+    cluster.machines[1].start().await;
+    let voter = &cluster.machines[0].user;
+    until("the write is back", async || voter.run(&["kv", "get", "/key"]).out == "acknowledged")
+        .await;
+    compare(&cluster).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn two_machines_go_on_after_a_power_cut_but_wait_for_a_person_after_days() {
+    let mut machines = array::from_fn::<_, 3, _>(|_| Machine::new(&[]));
+    let clocks = Vec::from_iter(machines.iter_mut().map(Clock::of));
+    let mut cluster = Cluster::on(machines.into()).await;
+    let token = cluster.machines[0].user.path("ben").display().to_string();
+    says(&cluster.machines[0], &format!("token new ben --role household --out {token}"));
+    cluster.agree().await;
+    let mut restart_two_at = async |seconds| {
+        cut_power(&mut cluster.machines);
+        clocks.iter().for_each(|clock| clock.shift(seconds));
+        for machine in &mut cluster.machines[..2] {
+            machine.start().await;
+        }
+        until("the two have met", async || {
+            let same_as = &cluster.machines[0].user.json(&["members"])["members"][1];
+            same_as["live"]["history"].is_string()
+        })
+        .await;
+        cluster.machines[0].user.run(&["kv", "put", "/key", &seconds.to_string()]).code == 0
+    };
+    assert!(restart_two_at(DAY_S / 2).await);
+    assert!(!restart_two_at(3 * DAY_S).await);
+
+    let said = until_status_says(&cluster.machines[0], PROCEED).await;
+    assert!(said.contains("more than a day old"), "{said}");
+    let by_ben = ["--token-file", &token, "proceed", "--yes"];
+    assert_ne!(cluster.machines[0].user.run(&by_ben).code, 0);
+    proceed(&cluster.machines[1]).await;
+    says(&cluster.machines[0], "kv put /key proceeded");
+    assert!(says(&cluster.machines[0], "proceed --yes").starts_with("Nothing has changed"));
+    assert!(cluster.machines[0].user.fails(&by_ben).2.contains("only the caller local"));
+    cluster.machines[2].start().await;
+    until_status_says(&cluster.machines[2], "3 machines agree.").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_machine_that_kept_running_vouches_for_one_on_a_new_disk() {
+    let mut cluster = Cluster::of(3).await;
+    cluster.machines[2].terminate();
+    says(&cluster.machines[0], "kv put /key before");
+    cluster.machines[1].terminate();
+    take_image(&cluster.machines[1]);
+    put_image_back(&cluster.machines[1]);
+    cluster.machines[1].start().await;
+    says(&cluster.machines[1], "kv put /key after");
+    assert_eq!(says(&cluster.machines[0], "kv get /key"), "after");
+}

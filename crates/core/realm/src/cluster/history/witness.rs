@@ -1,0 +1,201 @@
+//! Makes a voter that may be an old copy wait until the other members can rule that out.
+//!
+//! Members that were off do not know how far this node came without them. Together with it, they could form a majority
+//! that lacks later writes, so that revoked people get back in and devices follow old requests. The node therefore
+//! waits until one of these holds:
+//!
+//! - A *witness* answers: a member that has had a leader, and has been running ever since.
+//! - Every majority includes another voter that answers, or no member is missing.
+//! - A person tells a member to proceed, which makes it a witness.
+
+use super::{Comparison, History, save, stamp::Doubt};
+use crate::{Realm, now_us, realm::Core};
+use althing_protocol::{Error, Result};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::{Duration, Instant},
+};
+use tokio::time::sleep;
+
+/// A longer pause between two polls means that the machine slept, and may have missed something.
+const PAUSE_US_MAX: u64 = 60_000_000;
+/// How long the members may take to hear that they are to proceed, and to elect a leader.
+const LEADER_WAIT: Duration = Duration::from_secs(15);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+/// Tracks whether this node is a witness.
+#[derive(Default)]
+pub(super) struct Vigil {
+    /// Time of the last poll as a witness, or zero. By the wall clock, because the monotonic one stops during sleep.
+    polled_us: AtomicU64,
+}
+
+impl Vigil {
+    pub(super) fn is_witness(&self, now_us: u64) -> bool {
+        let polled_us = self.polled_us.load(Ordering::Relaxed);
+        polled_us != 0 && polled_us.abs_diff(now_us) <= PAUSE_US_MAX
+    }
+
+    fn keep(&self, now_us: u64) {
+        self.polled_us.store(now_us, Ordering::Relaxed);
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Presence {
+    Absent,
+    Answers,
+    Witness,
+}
+
+impl History {
+    /// Why this node waits for the other members, if it does.
+    pub(crate) fn doubt(&self) -> Option<Doubt> {
+        let memory = self.memory.get();
+        // A node that is known to have gone back follows the stricter rules of `rejoin`.
+        memory.doubt.filter(|_| memory.past.setback.is_none())?.try_into().ok()
+    }
+
+    fn presence(&self, member: u64) -> Presence {
+        match self.recent(member).map(|compared| compared.account) {
+            None => Presence::Absent,
+            Some(Some(account)) if !account.is_witness => Presence::Answers,
+            // An older release cannot say, and a mixed realm must behave as it did before.
+            Some(_) => Presence::Witness,
+        }
+    }
+}
+
+/// Ends this node's wait if it can, and notes whether it is a witness. Runs after each poll.
+pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
+    let cluster = &core.cluster;
+    let history = &cluster.history;
+    let standing = cluster.standing()?;
+    if history.memory.get().doubt.is_some() {
+        let voters = &standing.members.voters;
+        if voters.iter().eq([&cluster.me]) && is_behind_another(core)? {
+            // No leader will send a sole voter what it lacks, and a learner's saved memory may be too old to tell it.
+            history.memory.update(|memory| _ = memory.past.setback.get_or_insert_default());
+        }
+        let others = standing.members.all().into_iter().filter(|id| *id != cluster.me);
+        let others = others.map(|id| (id, history.presence(id))).collect();
+        if history.has_gone_back() || !must_wait(cluster.me, voters, &others) {
+            end_doubt(core).await;
+        }
+    }
+    let now_us = now_us();
+    let has_leader = history.is_current() && cluster.leader_in_reach(&standing).is_some();
+    if has_leader || history.vigil.is_witness(now_us) {
+        history.vigil.keep(now_us);
+    }
+    Ok(())
+}
+
+fn is_behind_another(core: &Core) -> Result<bool> {
+    let history = &core.cluster.history;
+    let last = core.cluster.log()?.state()?.last;
+    let same_side = core.cluster.others().into_iter().filter(|id| history.fork(*id).is_none());
+    Ok(same_side.filter_map(|id| history.recent(id)?.account).any(|account| account.last > last))
+}
+
+async fn end_doubt(core: &Arc<Core>) {
+    core.cluster.history.memory.update(|memory| memory.doubt = None);
+    save(core).await;
+}
+
+/// Whether an absent member may have writes that this node acknowledged, and that no member present knows of.
+fn must_wait(me: u64, voters: &BTreeSet<u64>, others: &BTreeMap<u64, Presence>) -> bool {
+    let any_is = |wanted| others.values().any(|presence| *presence == wanted);
+    let unchecked = voters.iter().filter(|id| others.get(id) != Some(&Presence::Answers)).count();
+    voters.contains(&me)
+        && unchecked * 2 > voters.len()
+        && any_is(Presence::Absent)
+        && !any_is(Presence::Witness)
+}
+
+pub(crate) fn waiting() -> Error {
+    Error::unavailable(
+        "the realm waits for the members that are off, because a voter may be an old copy of itself; start them, or \
+         see `althing status`",
+    )
+    .retry_after_ms(500)
+}
+
+impl Realm {
+    /// Lets the running members go on without those that they wait for. Returns whether any of them was waiting.
+    ///
+    /// # Errors
+    /// `conflict` if too few voters are running to go on, and `unavailable` if they still elect no leader.
+    pub async fn proceed(&self) -> Result<bool> {
+        let cluster = &self.core.cluster;
+        let history = &cluster.history;
+        let compared = self.compare_histories().await;
+        if history.doubt().is_none() && !compared.values().any(|it| *it == Comparison::Waiting) {
+            return Ok(false);
+        }
+        let voters = cluster.standing()?.members.voters;
+        let runs = |id: &&u64| **id == cluster.me || history.presence(**id) != Presence::Absent;
+        let running = voters.iter().filter(runs).count();
+        if running * 2 <= voters.len() {
+            return Err(Error::conflict(format!(
+                "realm: cannot proceed with {running} of its {} voters; start another machine, or see `althing status`",
+                voters.len()
+            )));
+        }
+        tracing::warn!("told to proceed without the members that are off");
+        end_doubt(&self.core).await;
+        history.vigil.keep(now_us());
+        let begun = Instant::now();
+        while let Err(error) = cluster.read_index().await {
+            if begun.elapsed() >= LEADER_WAIT {
+                return Err(error);
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+        Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Presence::*, *};
+
+    #[test]
+    fn a_voter_waits_only_if_it_could_have_written_with_absent_members_alone() {
+        for (voters, others, waits) in [
+            (1, &[][..], false),
+            (1, &[Absent], true),
+            (1, &[Answers], false),
+            (1, &[Answers, Absent], true),
+            (2, &[Answers, Absent], false),
+            (3, &[Absent, Absent], true),
+            (3, &[Answers, Absent], true),
+            (3, &[Witness, Absent], false),
+            (3, &[Answers, Absent, Witness], false),
+            (3, &[Answers, Answers, Absent], false),
+            (5, &[Answers, Answers, Absent, Absent], true),
+            (5, &[Answers, Answers, Answers, Absent], false),
+        ] {
+            let by_id = (2..).zip(others.iter().copied()).collect();
+            assert_eq!(must_wait(1, &(1..=voters).collect(), &by_id), waits, "{voters} voters");
+        }
+    }
+
+    #[test]
+    fn a_learner_never_waits() {
+        assert!(!must_wait(2, &[1].into(), &[(1, Absent)].into()));
+    }
+
+    #[test]
+    fn a_machine_that_slept_is_no_witness() {
+        let vigil = Vigil::default();
+        assert!(!vigil.is_witness(1));
+        vigil.keep(1);
+        assert!(vigil.is_witness(1 + PAUSE_US_MAX));
+        assert!(!vigil.is_witness(2 + PAUSE_US_MAX));
+    }
+}

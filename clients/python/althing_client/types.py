@@ -1901,7 +1901,7 @@ class Hindrance(TypedDict):
 
 
 HistoryComparison: TypeAlias = Literal[
-    'not-compared', 'same', 'went-back', 'other-results', 'forked'
+    'not-compared', 'same', 'went-back', 'other-results', 'forked', 'waiting'
 ]
 """How a member's history compares with that of the reporting member."""
 
@@ -3861,6 +3861,13 @@ class Pong(TypedDict):
     """The input text, echoed back."""
     version: NotRequired[str | None]
     """The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out."""
+
+
+class Proceeded(TypedDict):
+    """The result of proceeding without the members that are off."""
+
+    was_waiting: bool
+    """Whether any member was waiting. If not, nothing has changed."""
 
 
 class Program(TypedDict):
@@ -9089,6 +9096,8 @@ ActionNodeAcceptClockV1Input = NothingInput
 ActionNodeAcceptClockV1Output = ClockAccepted
 ActionNodeLeaveV1Input = NothingInput
 ActionNodeLeaveV1Output = Left
+ActionNodeProceedV1Input = NothingInput
+ActionNodeProceedV1Output = Proceeded
 ActionPackageInstallV1Input = PackageInput
 ActionPackageInstallV1Output = Nothing
 ActionPasswordCreateV1Input = PasswordCreateInput

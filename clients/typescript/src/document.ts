@@ -557,6 +557,11 @@ export interface Operations {
     input: components["schemas"]["ActionNodeLeaveV1Input"];
     output: components["schemas"]["ActionNodeLeaveV1Output"];
   };
+  /** Lets the running members go on without those that may have later writes. Only for the caller local. Requires no grant. */
+  "action:node.proceed.v1": {
+    input: components["schemas"]["ActionNodeProceedV1Input"];
+    output: components["schemas"]["ActionNodeProceedV1Output"];
+  };
   /** Starts to install a package that ships with the node's binary. An extension is only staged. Requires the grant sys/put at /.althing. */
   "action:package.install.v1": {
     input: components["schemas"]["ActionPackageInstallV1Input"];
@@ -1705,6 +1710,8 @@ export interface components {
         ActionNodeAcceptClockV1Output: components["schemas"]["ClockAccepted"];
         ActionNodeLeaveV1Input: components["schemas"]["NothingInput"];
         ActionNodeLeaveV1Output: components["schemas"]["Left"];
+        ActionNodeProceedV1Input: components["schemas"]["NothingInput"];
+        ActionNodeProceedV1Output: components["schemas"]["Proceeded"];
         ActionPackageInstallV1Input: components["schemas"]["PackageInput"];
         ActionPackageInstallV1Output: components["schemas"]["Nothing"];
         ActionPasswordCreateV1Input: components["schemas"]["PasswordCreateInput"];
@@ -4526,7 +4533,7 @@ export interface components {
          * @description How a member's history compares with that of the reporting member.
          * @enum {string}
          */
-        HistoryComparison: "not-compared" | "same" | "went-back" | "other-results" | "forked";
+        HistoryComparison: "not-compared" | "same" | "went-back" | "other-results" | "forked" | "waiting";
         /** @description Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap. */
         HistoryOutput: {
             /** @description Periods in which no node was listening, so device messages may have been lost. */
@@ -6162,7 +6169,8 @@ export interface components {
             heard_ms_ago?: number | null;
             /**
              * @description Result of the last history comparison with the reporting member, if any. `went-back`: the member started from an
-             *     old copy of its data and has not caught up. `other-results`: the same entries produced different results.
+             *     old copy of its data and has not caught up. `waiting`: it may have, and waits for the members that would
+             *     know. `other-results`: the same entries produced different results.
              */
             history?: components["schemas"]["HistoryComparison"];
             /** @description Raft role: `leader`, `voter`, `learner`, or `none` if not yet added. */
@@ -7273,6 +7281,11 @@ export interface components {
             text: string;
             /** @description The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out. */
             version?: string | null;
+        };
+        /** @description The result of proceeding without the members that are off. */
+        Proceeded: {
+            /** @description Whether any member was waiting. If not, nothing has changed. */
+            was_waiting: boolean;
         };
         /** @description A program of the realm. */
         Program: {

@@ -988,6 +988,10 @@ class Actions:
         """Ends this node's membership, once the others have its files. Repeat it while the cause is `handing-over`. Requires the grant node/leave."""
         return self._call("action:node.leave.v1", input)
 
+    def node_proceed(self, input: types.ActionNodeProceedV1Input | None = None) -> types.ActionNodeProceedV1Output:
+        """Lets the running members go on without those that may have later writes. Only for the caller local. Requires no grant."""
+        return self._call("action:node.proceed.v1", input)
+
     def package_install(self, input: types.ActionPackageInstallV1Input) -> types.ActionPackageInstallV1Output:
         """Starts to install a package that ships with the node's binary. An extension is only staged. Requires the grant sys/put at /.althing."""
         return self._call("action:package.install.v1", input)

@@ -109,8 +109,7 @@ export function usePolled<T>(
       pauseMs = next.error ? POLL_EVERY_MS : everyMs;
       if (next.value !== null) keep(question, next.value);
       setState((last) => merge(last.question === question ? last : first(), next));
-      // No further change may come to trigger another attempt.
-      if (isTransient(next.error)) pollIfLive();
+      if (isTransient(next.error)) retrySoon();
     };
     const askIfIdle = () => {
       timer = null;
@@ -127,6 +126,13 @@ export function usePolled<T>(
     };
     const pollIfLive = () => {
       if (link.value.state === "live" && document.visibilityState === "visible") askSoon();
+    };
+    /** No further change may come to trigger another attempt, and one that has come may wait for the full pause. */
+    const retrySoon = () => {
+      if (timer === null) return pollIfLive();
+      clearTimeout(timer);
+      timer = null;
+      askSoon();
     };
     const clock = ages ? setInterval(pollIfLive, everyMs) : undefined;
     void ask();

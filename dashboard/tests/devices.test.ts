@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page, Request } from "playwright-core";
 import type { Automation } from "../src/automations/types.ts";
 import type { Output } from "../src/operations.ts";
 import { complaints, launch, visitor } from "./support/browser.ts";
@@ -261,6 +261,29 @@ test("a recorded motion sensor keeps the delay that it announces", STEP, async (
   const { inputs } = (await node.call("query:mqtt.show.v1", {})) as Output<"query:mqtt.show.v1">;
   assert.equal(Object.values(inputs).find(({ topic }) => topic === "hall")?.off_delay_s, 45);
   await check();
+});
+
+test("a search for devices that fails is soon repeated, also in a busy house", STEP, async () => {
+  const porch = { device: { identifiers: ["2"], name: "Porch" }, state_topic: "porch" };
+  await broker.publish("homeassistant/binary_sensor/porch/motion/config", porch, "-r");
+  await goTo(page, "#/machines");
+  await page.locator(".announced").waitFor({ state: "detached" });
+  const asks = (request: Request, operation: string) => !!request.postData()?.includes(operation);
+  let hasFailed = false;
+  await page.route("**/v1/call", async (route) => {
+    if (hasFailed || !asks(route.request(), "mqtt.discover")) return route.fallback();
+    hasFailed = true;
+    // A change in the realm schedules the next search for a minute later.
+    const noticed = page.waitForRequest((request) => asks(request, "mqtt.show"));
+    await node.call("action:kv.put.v1", { key: "/busy", value: "1" });
+    await noticed;
+    const error = { kind: "unavailable", message: "the broker did not answer" };
+    return route.fulfill({ status: 503, json: { error } });
+  });
+  await goTo(page, "#/devices");
+  await page.getByRole("button", { name: "Record Porch", exact: true }).waitFor();
+  assert.ok(hasFailed);
+  await page.unroute("**/v1/call");
 });
 
 test(

@@ -17,6 +17,8 @@ use tokio_util::sync::CancellationToken;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a request waits for the node to catch up.
 const REQUEST_WAIT: Duration = Duration::from_secs(5);
+/// The suggested delay while a person must start another machine. Clients give up instead of waiting that long.
+const PERSON_RETRY_MS: u64 = 30_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Standing {
@@ -56,6 +58,9 @@ impl CatchingUp {
             if is_serving || self.realm.observes() || self.realm.stopped().is_some() {
                 return Ok(());
             }
+            if self.realm.members_now().await.is_ok_and(|members| needs_a_person(&members)) {
+                return Err(behind().retry_after_ms(PERSON_RETRY_MS));
+            }
             let mut standing = self.standing.clone();
             let serving = standing.wait_for(|it| *it == Standing::Serving);
             match timeout(REQUEST_WAIT, serving).await {
@@ -94,14 +99,20 @@ fn is_told_to_catch_up(realm: &Realm, members: &MemberList) -> bool {
     let has_leader_answered = members.seen_by.is_some_and(|id| id != me);
     has_leader_answered
         || own.is_some_and(|it| it.history == Comparison::WentBack)
-        || members
-            .members
-            .iter()
-            .flat_map(|it| &it.live)
-            .any(|it| it.history == Comparison::Waiting)
+        || awaits_others(members)
         || !realm.forks().is_empty()
         || realm.refusal().is_some()
         || realm.refusal_as_copy().is_some()
+}
+
+/// Whether a voter may be an old copy, and waits for members that are off.
+fn awaits_others(members: &MemberList) -> bool {
+    members.members.iter().flat_map(|it| &it.live).any(|it| it.history == Comparison::Waiting)
+}
+
+fn needs_a_person(members: &MemberList) -> bool {
+    let mut live = members.members.iter().flat_map(|it| &it.live);
+    awaits_others(members) && live.any(|it| it.silent_ms.is_some())
 }
 
 fn behind() -> Error {

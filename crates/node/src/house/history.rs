@@ -19,7 +19,11 @@ pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
     let clones = facts.answering().filter(|it| facts.cloned.contains(&it.shown.id)).map(cloned);
     let replaced =
         facts.members.iter().filter(|it| facts.with_replaced_writes.contains(&it.shown.id));
+    let is_passed_over = |it: &&MemberFacts| {
+        facts.passed_over.contains(&it.shown.id) && it.silent_since_us.is_some()
+    };
     forks
+        .chain(facts.members.iter().filter(is_passed_over).map(passed_over))
         .chain(facts.unsalvaged.iter().copied().map(unsalvaged))
         .chain(replaced.map(replaced_writes))
         .chain(compared)
@@ -123,7 +127,7 @@ pub(super) fn waiting(facts: &Facts) -> Option<Problem> {
     let title = format!("{} waits for {absent}", member.name);
     let reason = format!(
         "It may be an old image: {}. If so, only {absent} may have the later writes, such as a revocation. Meanwhile \
-         nothing is written, no device is switched, and only the machines' own command lines have access.",
+         nothing is written, no device is switched, and only the machines' own tokens work.",
         member.unfit().unwrap_or("its data may be old")
     );
     let remedy = format!(
@@ -131,6 +135,21 @@ pub(super) fn waiting(facts: &Facts) -> Option<Problem> {
          run the command on this machine."
     );
     Some(Problem::new("members-awaited", title, reason, remedy).command("althing proceed"))
+}
+
+fn passed_over(member: &MemberFacts) -> Problem {
+    let name = &member.name;
+    let title = format!("The realm has proceeded without {name}");
+    let reason = format!(
+        "If a machine was started from an old image, only {name} has the later writes. People who were revoked since \
+         then have access again, and hidden files are open."
+    );
+    let remedy = format!(
+        "After an old image, repeat those revocations, and keep the disk of {name}. This notice ends when it answers \
+         or is removed."
+    );
+    Problem::new(format!("member-{}-passed-over", member.shown.id), title, reason, remedy)
+        .command("althing token list")
 }
 
 fn other_results(member: &MemberFacts) -> Problem {

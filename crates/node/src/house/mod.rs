@@ -43,7 +43,7 @@ use althing_readings::Silence;
 use althing_realm::{Comparison, Fork, MemberShown};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The realm's status at one moment. Times are absolute, so the status of an idle realm does not change.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -188,6 +188,8 @@ pub(crate) struct Facts {
     pub(crate) cloned: Vec<u64>,
     /// Members whose last writes before a power cut were superseded and set aside.
     pub(crate) with_replaced_writes: Vec<u64>,
+    /// The members without which a person told the realm to proceed.
+    pub(crate) passed_over: BTreeSet<u64>,
     /// Former members whose forked writes have not been salvaged yet.
     pub(crate) unsalvaged: Vec<u64>,
     pub(crate) unknown: unknown::Unknown,

@@ -124,7 +124,7 @@ fn writes(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
             Some((EffectKind::Unknown, "the voters have not said whether they reach each other"))
         }
     };
-    let last = votes.are_a_majority(absent);
+    let last = votes.are_a_majority(absent) || !facts.passed_over.is_disjoint(absent);
     let last = last.then_some((EffectKind::AtRisk, "the last writes may be lost"));
     let all = stops.into_iter().chain(last);
     all.map(|(kind, text)| Effect::new(kind, Effect::WRITES, text)).collect()

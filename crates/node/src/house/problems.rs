@@ -13,6 +13,8 @@ use std::collections::BTreeSet;
 
 /// Grace period for elections, which take a second or two and need no user action.
 const ELECTION_US_MAX: u64 = 5_000_000;
+/// Grace period for other reasons why a member cannot lead. A starting one may have such a reason for a poll or two.
+const PASSING_US_MAX: u64 = 5_000_000;
 /// Fetching an image for longer than this is reported as a problem.
 const IMAGE_WAIT_US_MAX: u64 = 60_000_000;
 /// Grace period for compilation. A small board takes minutes, and a restart would lose the progress.
@@ -217,6 +219,7 @@ fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
         }
         UnfitCause::AwaitsImage if lasts_us < IMAGE_WAIT_US_MAX => return None,
         UnfitCause::Compiling if lasts_us < COMPILING_US_MAX => return None,
+        UnfitCause::Other if since_us.is_some() && lasts_us < PASSING_US_MAX => return None,
         UnfitCause::AwaitsImage | UnfitCause::Compiling | UnfitCause::Other => {
             ("unfit", format!("{name} cannot lead"), "Check its node's messages, then restart it.")
         }

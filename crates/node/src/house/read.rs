@@ -227,6 +227,7 @@ impl Reader {
             recorded_duties,
             unsalvaged,
             cloned: self.realm.cloned_members(),
+            passed_over: self.realm.members_passed_over(),
             with_replaced_writes: self.realm.members_with_replaced_writes(),
             unknown,
             ..last.facts(status, members)

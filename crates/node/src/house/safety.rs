@@ -36,7 +36,9 @@ fn apart(facts: &Facts) -> Option<Problem> {
 
 /// Reports members whose replication has stalled. Members that give a reason are covered by another problem.
 fn stalled(facts: &Facts) -> impl Iterator<Item = Problem> {
-    facts.answering().filter(|member| member.unfit().is_none()).filter_map(|member| {
+    // Without a leader, nobody sends entries.
+    let could_catch_up = |member: &&MemberFacts| facts.leader.is_some() && member.unfit().is_none();
+    facts.answering().filter(could_catch_up).filter_map(|member| {
         member.shown.live.as_ref()?.stalled_ms.filter(|ms| *ms >= STALL_MS_MAX)?;
         let id = member.shown.id;
         let title = format!("{} is not accepting log entries", member.name);

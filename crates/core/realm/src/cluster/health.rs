@@ -224,7 +224,8 @@ pub(crate) async fn run(core: Arc<Core>) {
         core.cluster.elections.term_is(standing.term);
         let voters = &standing.members.voters;
         let mut polled = core.cluster.others();
-        polled.retain(|id| asks || voters.contains(id));
+        polled
+            .retain(|id| asks || voters.contains(id) || core.cluster.history.has_passed_over(*id));
         let errors = poll(&core, polled).await;
         history::after_poll(&core).await;
         core.cluster.record_peer_clocks(voters);

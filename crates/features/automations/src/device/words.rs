@@ -91,12 +91,12 @@ pub(super) fn of_fault(fault: Fault) -> FaultWords {
             "keeps undoing its commands",
             "It is not in the state that its rules want. To spare it, the leader no longer corrects it at once.",
             "Look for a timer in the device, an overload, or another system that switches it. Then hand it back with \
-             `althing device release`.",
+             `althing device release DEVICE`.",
         ],
         Fault::Restless => [
             "is switched too often",
             "Its rules or extensions switched it 20 times in two minutes. For an hour it stays in its safe state, or as it is if it has none.",
-            "Give its rules a release value or a gap, or correct the extension. Then hand it back with `althing device release`.",
+            "Give its rules a release value or a gap, or correct the extension. Then hand it back with `althing device release DEVICE`.",
         ],
         Fault::Contradiction => [
             "has rules that contradict each other",
@@ -106,22 +106,22 @@ pub(super) fn of_fault(fault: Fault) -> FaultWords {
         Fault::LeftByHand => [
             "is still switched by hand",
             "Somebody took it to its safe state at the device, and may be working on it. Its rules want it back.",
-            "If that is safe, hand it back with `althing device release`.",
+            "If that is safe, hand it back with `althing device release DEVICE`.",
         ],
         Fault::Abandoned => [
             "was left outside its safe state",
             "The automation that switched it is paused, changed or removed, so that rule will not switch it back.",
-            "Switch it by hand, or resume the rule. To leave it as it is, run `althing device release`.",
+            "Switch it by hand, or resume the rule. To leave it as it is, run `althing device release DEVICE`.",
         ],
         Fault::StillStopped => [
             "is still in its safe state",
             "It went there while a rule could not rely on its sensor, or the realm was split. That is over, but no rule switches it back.",
-            "Switch it by hand. To leave it as it is, run `althing device release`.",
+            "Switch it by hand. To leave it as it is, run `althing device release DEVICE`.",
         ],
         Fault::Missed => [
             "has missed a command",
             "It did not follow within a minute, and a later movement might surprise somebody.",
-            "Check the device, and switch it by hand. To leave it as it is, run `althing device release`.",
+            "Check the device, and switch it by hand. To leave it as it is, run `althing device release DEVICE`.",
         ],
         Fault::Unverified => [
             "is waiting for a fresh reading",

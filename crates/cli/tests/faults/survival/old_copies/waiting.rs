@@ -12,6 +12,7 @@ use althing_testing::until;
 use std::{array, fs};
 
 const PROCEED: &str = "althing proceed";
+const PROCEEDED: &str = "has proceeded without";
 const DAY_S: i64 = 86_400;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -108,10 +109,16 @@ async fn two_machines_go_on_after_a_power_cut_but_wait_for_a_person_after_days()
     assert_ne!(cluster.machines[0].user.run(&by_ben).code, 0);
     proceed(&cluster.machines[1]).await;
     says(&cluster.machines[0], "kv put /key proceeded");
+    for machine in &cluster.machines[..2] {
+        until_status_says(machine, PROCEEDED).await;
+        let outlook = says(machine, "status --without 3");
+        assert!(outlook.contains("the last writes may be lost"), "{outlook}");
+        assert!(!outlook.contains("member remove"), "{outlook}");
+    }
     assert!(says(&cluster.machines[0], "proceed --yes").starts_with("Nothing has changed"));
     assert!(cluster.machines[0].user.fails(&by_ben).2.contains("only the caller local"));
     cluster.machines[2].start().await;
-    until_status_says(&cluster.machines[2], "3 machines agree.").await;
+    until_status_says(&cluster.machines[2], &format!("3 machines agree. {MAY_FAIL}")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -97,6 +97,8 @@ pub(super) struct Account {
     pub(super) is_waiting: bool,
     #[prost(bool, tag = "10")]
     pub(super) is_witness: bool,
+    #[prost(uint64, repeated, tag = "11")]
+    pub(super) passed_over: Vec<u64>,
 }
 
 impl Account {
@@ -135,6 +137,7 @@ impl Account {
             has_replaced_writes: core.cluster.history.has_replaced_writes.load(Ordering::Relaxed),
             is_waiting,
             is_witness: core.cluster.history.vigil.is_witness(now_us()),
+            passed_over: memory.passed_over.clone(),
         })
     }
 }

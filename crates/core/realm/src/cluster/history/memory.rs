@@ -52,6 +52,9 @@ pub(super) struct Memory {
     /// Set from a doubtful start until the wait for a witness ends, so that another restart does not end it.
     #[prost(enumeration = "Doubt", optional, tag = "8")]
     pub(super) doubt: Option<i32>,
+    /// The members without which a person told this node to proceed, until they answer.
+    #[prost(uint64, repeated, tag = "9")]
+    pub(super) passed_over: Vec<u64>,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]

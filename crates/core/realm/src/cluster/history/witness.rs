@@ -60,6 +60,11 @@ impl History {
         memory.doubt.filter(|_| memory.past.setback.is_none())?.try_into().ok()
     }
 
+    /// Whether the realm proceeded without `member`, which has not answered since.
+    pub(crate) fn has_passed_over(&self, member: u64) -> bool {
+        self.memory.get().passed_over.contains(&member)
+    }
+
     fn presence(&self, member: u64) -> Presence {
         match self.recent(member).map(|compared| compared.account) {
             None => Presence::Absent,
@@ -126,6 +131,15 @@ pub(crate) fn waiting() -> Error {
 }
 
 impl Realm {
+    /// Returns the members without which the realm has [proceeded](Self::proceed), and which may have later writes.
+    pub fn members_passed_over(&self) -> BTreeSet<u64> {
+        let cluster = &self.core.cluster;
+        let history = &cluster.history;
+        let accounts = cluster.others().into_iter().filter_map(|id| history.recent(id)?.account);
+        let own = history.memory.get().passed_over.clone();
+        accounts.flat_map(|account| account.passed_over).chain(own).collect()
+    }
+
     /// Lets the running members go on without those that they wait for. Returns whether any of them was waiting.
     ///
     /// # Errors
@@ -147,6 +161,9 @@ impl Realm {
             )));
         }
         tracing::warn!("told to proceed without the members that are off");
+        let mut absent = cluster.others();
+        absent.retain(|id| history.presence(*id) == Presence::Absent);
+        history.memory.update(|memory| memory.passed_over = absent);
         end_doubt(&self.core).await;
         history.vigil.keep(now_us());
         let begun = Instant::now();

@@ -1,6 +1,6 @@
 //! Tests a forward clock jump when there is no majority to determine the correct time.
 
-use super::{cut_power, says, until_status_says};
+use super::{cut_power, proceed, says, until_status_says};
 use crate::{
     capsules::{HttpClients as _, noise},
     jobs::clocks::Clock,
@@ -71,6 +71,8 @@ async fn a_deletion_dated_by_a_slow_clock_gets_its_full_retention() {
     for machine in &mut cluster.machines[..2] {
         machine.start().await;
     }
+    // By the first machine's clock, its data is old.
+    proceed(&cluster.machines[0]).await;
     cluster.agree_on_leader().await;
     delete_a_photo(&cluster.machines[0]).await;
 

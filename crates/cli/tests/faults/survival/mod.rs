@@ -72,6 +72,14 @@ async fn roll_back(machine: &mut Machine, meanwhile: impl FnOnce(&Machine)) {
     machine.start().await;
 }
 
+/// Tells a machine that waits for absent members to go on without them.
+async fn proceed(machine: &Machine) {
+    until("a majority is running", async || {
+        machine.user.run(&["proceed", "--yes"]).out.contains("goes on without")
+    })
+    .await;
+}
+
 /// Runs a command, asserts success and returns its output.
 pub(crate) fn says(machine: &Machine, line: &str) -> String {
     machine.user.says(&words(line))

@@ -5,8 +5,8 @@ mod last_writes;
 mod waiting;
 
 use super::{
-    MAY_FAIL, SPLIT, WENT_BACK, copy, cut_power, put_image_back, says, take_cold_image, take_image,
-    until_status_says,
+    MAY_FAIL, SPLIT, WENT_BACK, copy, cut_power, proceed, put_image_back, says, take_cold_image,
+    take_image, until_status_says,
 };
 use crate::{
     capsules::{HttpClients as _, noise},
@@ -41,14 +41,6 @@ async fn compare(cluster: &Cluster) {
         })
         .await;
     }
-}
-
-/// Tells a machine that waits for absent members to go on without them.
-async fn proceed(machine: &Machine) {
-    until("a majority is running", async || {
-        machine.user.run(&["proceed", "--yes"]).out.contains("goes on without")
-    })
-    .await;
 }
 
 /// Follows the steps of `althing salvage --help` for the machine at `place`. Returns the output of the last one.

@@ -557,7 +557,7 @@ export interface Operations {
     input: components["schemas"]["ActionNodeLeaveV1Input"];
     output: components["schemas"]["ActionNodeLeaveV1Output"];
   };
-  /** Lets the running members go on without those that may have later writes. Only for the caller local. Requires no grant. */
+  /** Lets the running members go on without those that may have later writes. Only for the caller local. Requires the grant node/proceed. */
   "action:node.proceed.v1": {
     input: components["schemas"]["ActionNodeProceedV1Input"];
     output: components["schemas"]["ActionNodeProceedV1Output"];

@@ -2,9 +2,7 @@
 
 use crate::{api, callers::LOCAL, removal, tokens::PROGRAM};
 use althing_capsules::Capsules;
-use althing_operations::{
-    Context, GrantTemplate, Nothing, Operation, RequiredGrant, task::spawn, with,
-};
+use althing_operations::{Context, Nothing, Operation, RequiredGrant, task::spawn, with};
 use althing_protocol::{Contact, Error, JoinToken, Result, SYS, limits, v1};
 use althing_realm::{MemberShown, Realm};
 use futures::future::try_join_all;
@@ -52,17 +50,16 @@ pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             RequiredGrant::new(SYS, "member_invite"),
             with(capsules.realm(), draft),
         ),
-        Operation::local_action(
+        Operation::needing(
             api::NODE_PROCEED,
             "Lets the running members go on without those that may have later writes. Only for the caller local.",
-            GrantTemplate::none(),
-            |_| Ok(None::<RequiredGrant>),
+            RequiredGrant::new(PROGRAM, "proceed"),
             with(capsules.realm(), proceed),
         ),
     ]
 }
 
-/// No grant allows this, because the grants themselves may be outdated.
+/// A grant is not enough, because the grants themselves may be outdated.
 async fn proceed(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Proceeded> {
     if context.caller.name != LOCAL {
         return Err(Error::denied(

@@ -989,7 +989,7 @@ class Actions:
         return self._call("action:node.leave.v1", input)
 
     def node_proceed(self, input: types.ActionNodeProceedV1Input | None = None) -> types.ActionNodeProceedV1Output:
-        """Lets the running members go on without those that may have later writes. Only for the caller local. Requires no grant."""
+        """Lets the running members go on without those that may have later writes. Only for the caller local. Requires the grant node/proceed."""
         return self._call("action:node.proceed.v1", input)
 
     def package_install(self, input: types.ActionPackageInstallV1Input) -> types.ActionPackageInstallV1Output:

@@ -116,6 +116,7 @@ async fn two_machines_go_on_after_a_power_cut_but_wait_for_a_person_after_days()
         assert!(!outlook.contains("member remove"), "{outlook}");
     }
     assert!(says(&cluster.machines[0], "proceed --yes").starts_with("Nothing has changed"));
+    says(&cluster.machines[0], "grant any node/proceed");
     assert!(cluster.machines[0].user.fails(&by_ben).2.contains("only the caller local"));
     cluster.machines[2].start().await;
     until_status_says(&cluster.machines[2], &format!("3 machines agree. {MAY_FAIL}")).await;

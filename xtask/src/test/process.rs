@@ -120,6 +120,8 @@ impl Running {
     pub(super) fn report(&self, tested: Tested) {
         if tested.failed > 0 {
             eprintln!("\n== {}: FAILED; its output is in {}", self.step.name, self.log.display());
+            let output = fs::read(&self.log).unwrap_or_default();
+            report::failure(self.step.name, &String::from_utf8_lossy(&output));
         }
         report::step(self.step.name, tested, self.begun.elapsed(), self.processor_time);
     }

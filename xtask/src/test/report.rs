@@ -1,4 +1,4 @@
-//! The summary printed after a run: steps, time per target, slowest tests and skipped tests.
+//! The summary printed after a run: steps, time per target, slowest tests, skipped tests and failures.
 //!
 //! The report is a file, because each step's process appends to it. Each line has a kind, a duration in milliseconds
 //! and a label.
@@ -14,6 +14,10 @@ use std::{
 };
 
 const SLOWEST: usize = 10;
+const EXCERPT_LINES: usize = 40;
+const EXCERPT_LINE_CHARS: usize = 200;
+/// How a line that names a failed test starts in the output of nextest, cargo, Python and Node.js.
+const FAILURE_MARKS: [&str; 6] = ["FAIL [", "TIMEOUT [", "---- ", "FAIL: ", "ERROR: ", "not ok "];
 
 fn path() -> PathBuf {
     target_dir().join("test-report.tsv")
@@ -34,6 +38,22 @@ pub(super) fn test(name: &str, time: Duration) {
 
 pub(super) fn not_run(name: &str, reason: &str) {
     add("not run", Duration::ZERO, &format!("{name}: {reason}"));
+}
+
+/// Keeps the first failure in a step's `output` for the end of the run, which may be all that a CI service shows.
+pub(super) fn failure(step: &str, output: &str) {
+    add("failure", Duration::ZERO, &format!("== {step}"));
+    for line in excerpt(output) {
+        add("failure", Duration::ZERO, &format!("{line:.EXCERPT_LINE_CHARS$}"));
+    }
+}
+
+/// Returns the lines from the first failed test on, or the last ones if no test is named.
+fn excerpt(output: &str) -> impl Iterator<Item = &str> {
+    let names_failure = |line: &str| FAILURE_MARKS.iter().any(|it| line.trim().starts_with(it));
+    let first = output.lines().position(names_failure);
+    let first = first.unwrap_or_else(|| output.lines().count().saturating_sub(EXCERPT_LINES));
+    output.lines().skip(first).take(EXCERPT_LINES)
 }
 
 pub(super) fn left_out(group: &str) {
@@ -79,6 +99,11 @@ fn tables(report: &str) -> String {
     let not_run = rows("not run");
     text += &format!("\nNot run: {}\n", not_run.len());
     text.extend(not_run.iter().map(|(_, test)| format!("  {test}\n")));
+    let failures = rows("failure");
+    if !failures.is_empty() {
+        text += "\nThe first failure of each step\n";
+    }
+    text.extend(failures.iter().map(|(_, line)| format!("  {line}\n")));
     text
 }
 
@@ -110,7 +135,18 @@ pub(super) fn shown(time: Duration) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::tables;
+    use super::*;
+
+    #[test]
+    fn report_ends_with_the_first_failure_or_the_last_output() {
+        let passed = "ok 1 - fine\n".repeat(100);
+        let output = format!("{passed}    not ok 2 - broken\n  error: timeout\n{passed}");
+        let lines = Vec::from_iter(excerpt(&output));
+        assert_eq!(lines[..2], ["    not ok 2 - broken", "  error: timeout"]);
+        assert_eq!(lines.len(), EXCERPT_LINES);
+        assert_eq!(excerpt(&format!("{passed}killed\n")).last(), Some("killed"));
+        assert!(tables("failure\t0\t== page\n").ends_with("each step\n  == page\n"));
+    }
 
     #[test]
     fn report_lists_all_steps_the_ten_slowest_tests_and_skip_reasons() {

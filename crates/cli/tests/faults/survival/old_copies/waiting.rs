@@ -9,7 +9,10 @@ use crate::{
 };
 use althing_harness::{Cluster, Machine};
 use althing_testing::until;
-use std::{array, fs};
+use std::{
+    array, fs,
+    time::{Duration, SystemTime},
+};
 
 const PROCEED: &str = "althing proceed";
 const PROCEEDED: &str = "has proceeded without";
@@ -118,8 +121,41 @@ async fn two_machines_go_on_after_a_power_cut_but_wait_for_a_person_after_days()
     assert!(says(&cluster.machines[0], "proceed --yes").starts_with("Nothing has changed"));
     says(&cluster.machines[0], "grant any node/proceed");
     assert!(cluster.machines[0].user.fails(&by_ben).2.contains("only the caller local"));
-    cluster.machines[2].start().await;
+
+    // The warning outlasts the machine on which the command ran.
+    cut_power(&mut cluster.machines);
+    cluster.machines[0].start().await;
+    until_status_says(&cluster.machines[0], PROCEEDED).await;
+    for machine in &mut cluster.machines[1..] {
+        machine.start().await;
+    }
     until_status_says(&cluster.machines[2], &format!("3 machines agree. {MAY_FAIL}")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_old_image_without_a_history_file_waits_too() {
+    let mut cluster = voter_and_learner(&[]).await;
+    compare(&cluster).await;
+    cluster.machines[0].terminate();
+    take_image(&cluster.machines[0]);
+    cluster.machines[0].start().await;
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    cluster.agree().await;
+    cut_power(&mut cluster.machines);
+    put_image_back(&cluster.machines[0]);
+    // This is how an older release left its log last month.
+    let log = cluster.machines[0].data().join("realm/log");
+    fs::remove_file(log.join("history")).unwrap();
+    let last_month = SystemTime::now() - Duration::from_hours(30 * 24);
+    fs::File::open(log.join("durable")).unwrap().set_modified(last_month).unwrap();
+    cluster.machines[0].start().await;
+    let said = until_status_says(&cluster.machines[0], PROCEED).await;
+    assert!(said.contains("more than a day old"), "{said}");
+
+    cluster.machines[1].start().await;
+    let voter = &cluster.machines[0].user;
+    until("the write is back", async || voter.run(&["kv", "get", "/key"]).out == "acknowledged")
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use prost::Message;
 use std::{
     collections::BTreeMap,
-    fs,
+    fs, io,
     ops::Deref,
     path::{Path, PathBuf},
     time::{Duration, Instant},
@@ -52,7 +52,7 @@ pub(super) struct Memory {
     /// Set from a doubtful start until the wait for a witness ends, so that another restart does not end it.
     #[prost(enumeration = "Doubt", optional, tag = "8")]
     pub(super) doubt: Option<i32>,
-    /// The members without which a person told this node to proceed, until they answer.
+    /// The members without which a person told the realm to proceed, until they answer.
     #[prost(uint64, repeated, tag = "9")]
     pub(super) passed_over: Vec<u64>,
 }
@@ -78,17 +78,21 @@ pub(super) struct MemoryFile {
 impl MemoryFile {
     /// Loads the history file. If it is missing or corrupt, peers treat this node as rolled back, which is safe.
     pub(super) fn open(realm_dir: &Path) -> Result<Self> {
-        let path = realm_dir.join("log").join("history");
-        let read = || Ok((fs::read(&path)?, fs::metadata(&path)?));
-        let found = if_exists(read())
-            .map_err(|error| Error::unavailable(format!("{}: {error}", path.display())))?;
-        let Some((bytes, file)) = found else { return Ok(Self { path, ..Self::default() }) };
-        let (saved, stamp) = decode(&bytes).unwrap_or_else(|| {
+        let log_dir = realm_dir.join("log");
+        let path = log_dir.join("history");
+        let found = read(&path, |path| Ok((fs::read(path)?, fs::metadata(path)?)))?;
+        let decoded = found.as_ref().and_then(|(bytes, _)| decode(bytes));
+        if found.is_some() && decoded.is_none() {
             tracing::warn!(file = %path.display(), "the file is damaged, and will be replaced");
-            Default::default()
-        });
-        let doubt = stamp.doubt(Stamp::of(&file, now_us())).map(i32::from).or(saved.doubt);
-        let current = Memory { doubt, ..saved.clone() };
+        }
+        let (saved, stamp) = decoded.unwrap_or_default();
+        let doubt = match found {
+            Some((_, file)) if stamp != Stamp::default() => stamp.doubt(Stamp::of(&file, now_us())),
+            // Every release rewrites this file after each flush of its log.
+            _ => read(&log_dir.join("durable"), |path| fs::metadata(path)?.modified())?
+                .and_then(Doubt::without_stamp),
+        };
+        let current = Memory { doubt: doubt.map(i32::from).or(saved.doubt), ..saved.clone() };
         Ok(Self { path, current: current.into(), saved: saved.into(), ..Self::default() })
     }
 
@@ -127,6 +131,12 @@ impl MemoryFile {
     }
 }
 
+/// Returns `None` if the file does not exist.
+fn read<T>(path: &Path, read: impl FnOnce(&Path) -> io::Result<T>) -> Result<Option<T>> {
+    if_exists(read(path))
+        .map_err(|error| Error::unavailable(format!("{}: {error}", path.display())))
+}
+
 fn encode(memory: &Memory, stamp: Stamp) -> Vec<u8> {
     let mut bytes = [HEADER, &memory.encode_to_vec(), &stamp.encode_to_vec()].concat();
     bytes.extend(blake3::hash(&bytes).as_bytes());
@@ -142,6 +152,7 @@ fn decode(bytes: &[u8]) -> Option<(Memory, Stamp)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::time::SystemTime;
 
     #[test]
     fn any_corruption_is_detected() {
@@ -176,6 +187,23 @@ mod tests {
         assert_eq!(start(&moved), None);
         for _ in 0..2 {
             assert_eq!(start(&copied), Some(Doubt::Copied.into()));
+        }
+    }
+
+    #[test]
+    fn without_a_readable_history_the_age_of_the_log_decides() {
+        let dir = tempfile::tempdir().unwrap();
+        let log = dir.path().join("log");
+        fs::create_dir(&log).unwrap();
+        let doubt = || MemoryFile::open(dir.path()).unwrap().get().doubt;
+        assert_eq!(doubt(), None, "a new node has no log yet");
+        let durable = fs::File::create(log.join("durable")).unwrap();
+        for history in [None, Some("damaged")] {
+            history.inspect(|bytes| fs::write(log.join("history"), bytes).unwrap());
+            for (hours, expected) in [(23, None), (25, Some(Doubt::LongOff.into()))] {
+                durable.set_modified(SystemTime::now() - Duration::from_hours(hours)).unwrap();
+                assert_eq!(doubt(), expected, "{history:?}, {hours} h");
+            }
         }
     }
 

@@ -313,15 +313,12 @@ pub(super) async fn after_poll(core: &Arc<Core>) {
     if let Err(error) = replaced::review(core).await {
         tracing::warn!(%error, "keeping the writes that the other members lack failed");
     }
-    let mut answering = core.cluster.others();
-    answering.retain(|id| core.cluster.history.recent(*id).is_some());
     let is_member = |id: u64| core.cluster.links.directory().removed_at(id).is_none();
     memory.update(|memory| {
         memory.marks.retain(|id, _| is_member(*id));
         memory.pasts.retain(|id, _| is_member(*id));
         memory.passes.retain(|id, _| is_member(*id));
         memory.forks.retain(|id, _| is_member(*id));
-        memory.passed_over.retain(|id| is_member(*id) && !answering.contains(id));
     });
     if memory.is_due() {
         save(core).await;

@@ -1,10 +1,14 @@
 //! Tells from the history file whether a starting node may be an old copy of itself.
 
 use prost::Message;
-use std::{fs::Metadata, os::unix::fs::MetadataExt as _, time::UNIX_EPOCH};
+use std::{
+    fs::Metadata,
+    os::unix::fs::MetadataExt as _,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
 
 /// An image of a whole disk keeps the identity of its files, so only its age gives it away. Power cuts are shorter.
-const AGE_US_MAX: u64 = 86_400_000_000;
+pub(super) const AGE_US_MAX: u64 = 86_400_000_000;
 
 /// Why a node cannot be sure that it has all the writes that it ever acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
@@ -14,11 +18,18 @@ pub(crate) enum Doubt {
     LongOff = 2,
 }
 
+impl Doubt {
+    /// Judges a node that has no stamp, such as one of an older release, by the last write to its log.
+    pub(super) fn without_stamp(last_write: SystemTime) -> Option<Self> {
+        let age = last_write.elapsed().ok()?;
+        (age > Duration::from_micros(AGE_US_MAX)).then_some(Self::LongOff)
+    }
+}
+
 /// When the history was saved, and into which file. It follows [`Memory`](super::memory::Memory) in that file, so their
 /// tags must differ.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct Stamp {
-    /// Zero in a file without a stamp.
     #[prost(uint64, tag = "101")]
     saved_us: u64,
     #[prost(uint64, tag = "102")]
@@ -37,9 +48,7 @@ impl Stamp {
 
     /// Compares this stored stamp with the one that its file would get `now`.
     pub(super) fn doubt(self, now: Self) -> Option<Doubt> {
-        if self.saved_us == 0 {
-            None
-        } else if (self.inode, self.created_ns) != (now.inode, now.created_ns) {
+        if (self.inode, self.created_ns) != (now.inode, now.created_ns) {
             Some(Doubt::Copied)
         } else {
             (now.saved_us.saturating_sub(self.saved_us) > AGE_US_MAX).then_some(Doubt::LongOff)
@@ -63,6 +72,5 @@ mod tests {
         ] {
             assert_eq!(saved.doubt(now), doubt, "{now:?}");
         }
-        assert_eq!(Stamp::default().doubt(saved), None);
     }
 }

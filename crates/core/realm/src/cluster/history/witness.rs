@@ -4,11 +4,14 @@
 //! that lacks later writes, so that revoked people get back in and devices follow old requests. The node therefore
 //! waits until one of these holds:
 //!
-//! - A *witness* answers: a member that has had a leader, and has been running ever since.
+//! - A *witness* answers: a member that has had a leader within the last day, and has been running ever since.
 //! - Every majority includes another voter that answers, or no member is missing.
 //! - A person tells a member to proceed, which makes it a witness.
 
-use super::{Comparison, History, save, stamp::Doubt};
+use super::{
+    Comparison, History, save,
+    stamp::{AGE_US_MAX, Doubt},
+};
 use crate::{Realm, now_us, realm::Core};
 use althing_protocol::{Error, Result};
 use std::{
@@ -32,16 +35,27 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 pub(super) struct Vigil {
     /// Time of the last poll as a witness, or zero. By the wall clock, because the monotonic one stops during sleep.
     polled_us: AtomicU64,
+    /// When it last had a leader. A member that is cut off from the others misses as much as one that is off.
+    led_us: AtomicU64,
 }
 
 impl Vigil {
     pub(super) fn is_witness(&self, now_us: u64) -> bool {
         let polled_us = self.polled_us.load(Ordering::Relaxed);
-        polled_us != 0 && polled_us.abs_diff(now_us) <= PAUSE_US_MAX
+        polled_us != 0
+            && polled_us.abs_diff(now_us) <= PAUSE_US_MAX
+            && self.led_us.load(Ordering::Relaxed).abs_diff(now_us) <= AGE_US_MAX
+    }
+
+    fn begin(&self, now_us: u64) {
+        self.led_us.store(now_us, Ordering::Relaxed);
+        self.polled_us.store(now_us, Ordering::Relaxed);
     }
 
     fn keep(&self, now_us: u64) {
-        self.polled_us.store(now_us, Ordering::Relaxed);
+        if self.is_witness(now_us) {
+            self.polled_us.store(now_us, Ordering::Relaxed);
+        }
     }
 }
 
@@ -79,6 +93,7 @@ impl History {
 pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
     let cluster = &core.cluster;
     let history = &cluster.history;
+    review_passed_over(core).await;
     let standing = cluster.standing()?;
     if history.memory.get().doubt.is_some() {
         let voters = &standing.members.voters;
@@ -92,12 +107,35 @@ pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
             end_doubt(core).await;
         }
     }
-    let now_us = now_us();
-    let has_leader = history.is_current() && cluster.leader_in_reach(&standing).is_some();
-    if has_leader || history.vigil.is_witness(now_us) {
-        history.vigil.keep(now_us);
+    if history.is_current() && cluster.leader_in_reach(&standing).is_some() {
+        history.vigil.begin(now_us());
+    } else {
+        history.vigil.keep(now_us());
     }
     Ok(())
+}
+
+/// Learns from the others whom the realm has passed over, so that the warning does not depend on any one machine, and
+/// forgets those that have answered or were removed.
+async fn review_passed_over(core: &Arc<Core>) {
+    let cluster = &core.cluster;
+    let history = &cluster.history;
+    let accounts = cluster.others().into_iter().filter_map(|id| history.recent(id)?.account);
+    let mut members = BTreeSet::from_iter(accounts.flat_map(|account| account.passed_over));
+    let known = BTreeSet::from_iter(history.memory.get().passed_over.iter().copied());
+    members.extend(&known);
+    members.retain(|id| {
+        let is_member = cluster.links.directory().removed_at(*id).is_none();
+        *id != cluster.me && is_member && history.presence(*id) == Presence::Absent
+    });
+    if members != known {
+        history.memory.update(|memory| {
+            // `proceed` may have added a member meanwhile.
+            memory.passed_over.retain(|id| !known.contains(id) && !members.contains(id));
+            memory.passed_over.extend(members);
+        });
+        save(core).await;
+    }
 }
 
 fn is_behind_another(core: &Core) -> Result<bool> {
@@ -133,11 +171,7 @@ pub(crate) fn waiting() -> Error {
 impl Realm {
     /// Returns the members without which the realm has [proceeded](Self::proceed), and which may have later writes.
     pub fn members_passed_over(&self) -> BTreeSet<u64> {
-        let cluster = &self.core.cluster;
-        let history = &cluster.history;
-        let accounts = cluster.others().into_iter().filter_map(|id| history.recent(id)?.account);
-        let own = history.memory.get().passed_over.clone();
-        accounts.flat_map(|account| account.passed_over).chain(own).collect()
+        self.core.cluster.history.memory.get().passed_over.iter().copied().collect()
     }
 
     /// Lets the running members go on without those that they wait for. Returns whether any of them was waiting.
@@ -165,7 +199,7 @@ impl Realm {
         absent.retain(|id| history.presence(*id) == Presence::Absent);
         history.memory.update(|memory| memory.passed_over = absent);
         end_doubt(&self.core).await;
-        history.vigil.keep(now_us());
+        history.vigil.begin(now_us());
         let begun = Instant::now();
         while let Err(error) = cluster.read_index().await {
             if begun.elapsed() >= LEADER_WAIT {
@@ -211,8 +245,20 @@ mod tests {
     fn a_machine_that_slept_is_no_witness() {
         let vigil = Vigil::default();
         assert!(!vigil.is_witness(1));
-        vigil.keep(1);
+        vigil.begin(1);
         assert!(vigil.is_witness(1 + PAUSE_US_MAX));
+        vigil.keep(2 + PAUSE_US_MAX);
         assert!(!vigil.is_witness(2 + PAUSE_US_MAX));
+    }
+
+    #[test]
+    fn a_machine_without_a_leader_is_a_witness_for_one_day() {
+        let vigil = Vigil::default();
+        vigil.begin(1);
+        for poll in 0..=AGE_US_MAX / PAUSE_US_MAX {
+            vigil.keep(1 + poll * PAUSE_US_MAX);
+        }
+        assert!(vigil.is_witness(1 + AGE_US_MAX));
+        assert!(!vigil.is_witness(2 + AGE_US_MAX));
     }
 }

@@ -2,6 +2,7 @@
 //! unchanged.
 
 use crate::{
+    LastWrites,
     config::{Config, Overrides},
     data_dir,
     recover::{Building, open_copy},
@@ -69,6 +70,11 @@ impl Salvage {
 
     fn last_us(&self) -> u64 {
         self.replayed.view.applied().timestamp_us
+    }
+
+    /// Reads the writes that the node had set aside, which are no longer in its log. Blocks.
+    pub fn last_writes(&self) -> Result<LastWrites> {
+        LastWrites::read(&self.dir, &self.replayed.realm)
     }
 
     /// Calls `take` for each file and key written after entry `shared`, except readings. Blocks.

@@ -106,7 +106,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         salvage.each(after, |it| {
             found.blocking_send(it).map_or(ControlFlow::Break(()), ControlFlow::Continue)
         })?;
-        Ok(salvage)
+        Ok((salvage.last_writes(), salvage))
     });
     let copier = Copier { remote: &remote, args: &args, after };
     let copy = async {
@@ -123,7 +123,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         }
         stranded.close();
     };
-    let salvage = tokio::join!(read, copy).0?;
+    let (last_writes, salvage) = tokio::join!(read, copy).0?;
+    match last_writes {
+        Ok(writes) => copy_last_writes(&remote, &args, writes, &mut summary).await,
+        Err(error) => summary.failures.push(error.message),
+    }
     summary.exposed = Exposed::find(&remote, &salvage, after, &summary.private_files).await;
     context.out.show(&summary, || shown(&summary))?;
     if is_whole_side && summary.failures.is_empty() && !args.dry_run {
@@ -158,20 +162,12 @@ async fn last_writes(context: &Context, args: &Args) -> Outcome {
     }
     let remote = context.own_remote().await?;
     let realm = remote.send(REALM_STATUS, &Nothing {}).await?.realm.parse()?;
-    let LastWrites { stranded, others } = LastWrites::read(&data, &realm)?;
-    if stranded.is_empty() && others.is_empty() {
+    let writes = LastWrites::read(&data, &realm)?;
+    if writes.stranded.is_empty() && writes.others.is_empty() {
         context.out.note("this machine has set no files or keys aside; for a split, see `althing salvage --help`");
     }
-    let failures = others.iter().map(|step| format!("{step}: repeat it if you need it")).collect();
-    let mut summary = Summary { dry_run: args.dry_run, failures, ..Summary::default() };
-    // Never overwrite existing data, because it is unknown whether these writes' preconditions held.
-    let copier = Copier { remote: &remote, args, after: 0 };
-    for it in stranded {
-        let path = text(&it.path);
-        if let Err(error) = copier.copy(it, &mut summary).await {
-            summary.failures.push(format!("{path}: {}", error.message));
-        }
-    }
+    let mut summary = Summary { dry_run: args.dry_run, ..Summary::default() };
+    copy_last_writes(&remote, args, writes, &mut summary).await;
     if summary.failures.is_empty() && !args.dry_run {
         LastWrites::discard(&data)?;
     }
@@ -183,6 +179,19 @@ async fn last_writes(context: &Context, args: &Args) -> Outcome {
             )
     })?;
     verdict(summary.failures.is_empty())
+}
+
+async fn copy_last_writes(remote: &Remote, args: &Args, writes: LastWrites, summary: &mut Summary) {
+    let LastWrites { stranded, others } = writes;
+    summary.failures.extend(others.iter().map(|step| format!("{step}: repeat it if you need it")));
+    // Never overwrite existing data, because it is unknown whether these writes' preconditions held.
+    let copier = Copier { remote, args, after: 0 };
+    for it in stranded {
+        let path = text(&it.path);
+        if let Err(error) = copier.copy(it, summary).await {
+            summary.failures.push(format!("{path}: {}", error.message));
+        }
+    }
 }
 
 /// Opens the diverged data directory. Also returns the index of the last shared entry.

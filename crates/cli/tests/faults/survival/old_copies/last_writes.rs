@@ -65,6 +65,20 @@ async fn a_file_written_between_an_image_and_a_power_cut_is_kept() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn salvaging_an_old_directory_also_copies_what_it_had_set_aside() {
+    let mut cluster = image_just_before("kv put /last acknowledged").await;
+    cluster.machines[0].start().await;
+    let is_split = until_status_says(&cluster.machines[2], "althing salvage").await.contains(SPLIT);
+    cluster.machines[0].terminate();
+    // Without a split, the old log has nothing that the realm lacks.
+    let after = if is_split { "" } else { " --after 1000000" };
+    let line = format!("salvage {}{after}", cluster.machines[0].data().display());
+    says(&cluster.machines[1], &line);
+    let path = if is_split { "/last" } else { "/last.salvaged" };
+    assert_eq!(says(&cluster.machines[1], &format!("kv get {path}")), "acknowledged");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_write_survives_a_second_power_cut_while_catching_up() {
     let mut cluster = image_just_before("kv put /last acknowledged").await;
     // With this in the way, the node truncates its log but cannot set the write aside yet. It blocks the

@@ -95,10 +95,10 @@ async fn catch_up(realm: Arc<Realm>, standing: watch::Sender<Standing>) {
 
 fn is_told_to_catch_up(realm: &Realm, members: &MemberList) -> bool {
     let me = realm.me();
-    let own = members.members.iter().find(|it| it.id == me).and_then(|it| it.live.as_ref());
+    let mut live = members.members.iter().flat_map(|it| &it.live);
     let has_leader_answered = members.seen_by.is_some_and(|id| id != me);
     has_leader_answered
-        || own.is_some_and(|it| it.history == Comparison::WentBack)
+        || live.any(|it| it.history == Comparison::WentBack)
         || awaits_others(members)
         || !realm.forks().is_empty()
         || realm.refusal().is_some()

@@ -122,7 +122,7 @@ pub(super) fn waiting(facts: &Facts) -> Option<Problem> {
     let absent = facts.members.iter().filter(|it| it.silent_since_us.is_some());
     let absent = Vec::from_iter(absent.map(|it| it.name.as_str())).join(" and ");
     if absent.is_empty() {
-        return None;
+        return waiting_for_leader(facts, member);
     }
     let title = format!("{} waits for {absent}", member.name);
     let reason = format!(
@@ -135,6 +135,18 @@ pub(super) fn waiting(facts: &Facts) -> Option<Problem> {
          run the command on this machine."
     );
     Some(Problem::new("members-awaited", title, reason, remedy).command("althing proceed"))
+}
+
+/// All members answer, so this lasts only while the one with the newest log cannot lead.
+fn waiting_for_leader(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
+    let has_lasted = |since_us: &u64| facts.now_us.saturating_sub(*since_us) >= CATCH_UP_US;
+    let since_us = facts.leaderless_since_us.filter(has_lasted)?;
+    let title = format!("{} waits for the machine with the latest writes to lead", member.name);
+    let reason = "It may be an old image, and it lacks entries that another machine has. Meanwhile nothing is written.";
+    let remedy = "`althing members` says why that machine cannot lead. If you cannot mend that, and you know that no \
+                  old image was put back, run the command on this machine.";
+    let problem = Problem::new("members-awaited", title, reason, remedy);
+    Some(problem.since(since_us).command("althing proceed"))
 }
 
 fn passed_over(member: &MemberFacts) -> Problem {

@@ -124,10 +124,15 @@ fn writes(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
             Some((EffectKind::Unknown, "the voters have not said whether they reach each other"))
         }
     };
-    let last = votes.are_a_majority(absent) || !facts.passed_over.is_disjoint(absent);
-    let last = last.then_some((EffectKind::AtRisk, "the last writes may be lost"));
+    let last =
+        votes.are_a_majority(absent).then_some((EffectKind::AtRisk, "the last writes may be lost"));
+    // Not a part of `writes`, because changing the voters does not end this effect.
+    let passed_over = (!facts.passed_over.is_disjoint(absent)).then(|| {
+        let text = "the writes that the realm proceeded without may be lost, revocations too";
+        Effect::new(EffectKind::AtRisk, Effect::MEMBERS, text)
+    });
     let all = stops.into_iter().chain(last);
-    all.map(|(kind, text)| Effect::new(kind, Effect::WRITES, text)).collect()
+    all.map(|(kind, text)| Effect::new(kind, Effect::WRITES, text)).chain(passed_over).collect()
 }
 
 fn files(exposure: Exposure) -> impl Iterator<Item = Effect> {

@@ -29,7 +29,7 @@ fn shown(outlook: &Outlook, away: &[u64]) -> String {
     };
     let is_harmless = |it: &Effect| it.kind == EffectKind::Stops && it.part != Effect::WRITES;
     match members[..] {
-        [id] if away.contains(&id) && effects.iter().any(Effect::loses_files) => {
+        [id] if away.contains(&id) && effects.iter().any(|it| it.kind <= EffectKind::AtRisk) => {
             text += "\n\nKeep its disk, and do not remove it. Start it again if you can.";
         }
         [id] if away.contains(&id) && effects.iter().all(is_harmless) => {

@@ -56,6 +56,63 @@ async fn an_old_image_and_a_machine_that_was_off_do_not_undo_a_revocation() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_image_of_the_leader_that_nobody_recognises_does_not_lead_again() {
+    let mut cluster = Cluster::of(3).await;
+    cluster.hand_over(1).await;
+    cluster.agree().await;
+    compare(&cluster).await;
+    cluster.machines[2].terminate();
+    cluster.machines[1].pause();
+    take_image(&cluster.machines[1]);
+    // The first machine has not saved its memory of the later writes.
+    let memory = cluster.machines[0].data().join("realm/log/history");
+    let before = fs::read(&memory).unwrap();
+    cluster.machines[1].resume();
+    for value in ["early", "acknowledged"] {
+        says(&cluster.machines[0], &format!("kv put /key {value}"));
+    }
+    cut_power(&mut cluster.machines);
+    fs::write(memory, before).unwrap();
+    put_image_back(&cluster.machines[1]);
+    for place in [1, 2] {
+        cluster.machines[place].start().await;
+    }
+    until_status_says(&cluster.machines[1], PROCEED).await;
+
+    // This gives the other two every chance to elect a leader first.
+    cluster.machines[0].set("timings.election_ms=2000");
+    cluster.machines[0].start().await;
+    says(&cluster.machines[1], "kv put /other later");
+    until_status_says(&cluster.machines[1], &format!("3 machines agree. {MAY_FAIL}")).await;
+    for machine in &cluster.machines {
+        assert_eq!(says(machine, "kv get /key"), "acknowledged");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_machine_that_starts_beside_a_known_old_image_serves_only_its_owner() {
+    let mut cluster = Cluster::of(3).await;
+    let token = cluster.machines[0].user.path("ben").display().to_string();
+    says(&cluster.machines[0], &format!("token new ben --role household --out {token}"));
+    says(&cluster.machines[0], "kv put /key secret");
+    cluster.agree().await;
+    take_cold_image(&mut cluster.machines[1]).await;
+    compare(&cluster).await;
+    cluster.machines[2].terminate();
+    says(&cluster.machines[0], "token revoke ben");
+    cut_power(&mut cluster.machines);
+    put_image_back(&cluster.machines[1]);
+    for place in [1, 2] {
+        cluster.machines[place].start().await;
+    }
+    let third = &cluster.machines[2];
+    until_status_says(third, "was started from an old copy").await;
+    let refusal =
+        third.user.fails(&["--token-file", &token, "--read", "local", "kv", "get", "/key"]);
+    assert!(refusal.2.contains("who still has access"), "{refusal:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_image_of_the_sole_voter_waits_for_its_learner_and_loses_nothing() {
     let mut cluster = voter_and_learner(&[]).await;
     compare(&cluster).await;
@@ -115,7 +172,9 @@ async fn two_machines_go_on_after_a_power_cut_but_wait_for_a_person_after_days()
     for machine in &cluster.machines[..2] {
         until_status_says(machine, PROCEEDED).await;
         let outlook = says(machine, "status --without 3");
-        assert!(outlook.contains("the last writes may be lost"), "{outlook}");
+        assert!(outlook.contains("Keep its disk"), "{outlook}");
+        let removal = says(machine, "member remove 3 --dry-run");
+        assert!(removal.contains("proceeded without may be lost"), "{removal}");
         assert!(!outlook.contains("member remove"), "{outlook}");
     }
     assert!(says(&cluster.machines[0], "proceed --yes").starts_with("Nothing has changed"));

@@ -128,7 +128,7 @@ pub(crate) struct History {
     memory: MemoryFile,
     /// The last comparison with each member.
     compared: Mutex<BTreeMap<u64, Compared>>,
-    /// Catch-up target after a rollback: an entry at or after every acknowledged write.
+    /// Catch-up target after a rollback, or while one is possible: an entry at or after every acknowledged write.
     floor: Mutex<Option<Id>>,
     /// Whether each member has had a chance to report that this node was rolled back.
     has_asked_all: watch::Sender<bool>,

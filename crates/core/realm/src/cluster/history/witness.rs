@@ -5,7 +5,8 @@
 //! waits until one of these holds:
 //!
 //! - A *witness* answers: a member that has had a leader within the last day, and has been running ever since.
-//! - Every majority includes another voter that answers, or no member is missing.
+//! - Every majority includes another voter that answers, or no member is missing, and none of those has a newer log.
+//!   Their memory of this node may be too old to reveal a copy, so until then it helps to elect only the newest log.
 //! - A person tells a member to proceed, which makes it a witness.
 
 use super::{
@@ -13,6 +14,7 @@ use super::{
     stamp::{AGE_US_MAX, Doubt},
 };
 use crate::{Realm, now_us, realm::Core};
+use althing_log::{Id, Members};
 use althing_protocol::{Error, Result};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -96,16 +98,7 @@ pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
     review_passed_over(core).await;
     let standing = cluster.standing()?;
     if history.memory.get().doubt.is_some() {
-        let voters = &standing.members.voters;
-        if voters.iter().eq([&cluster.me]) && is_behind_another(core)? {
-            // No leader will send a sole voter what it lacks, and a learner's saved memory may be too old to tell it.
-            history.memory.update(|memory| _ = memory.past.setback.get_or_insert_default());
-        }
-        let others = standing.members.all().into_iter().filter(|id| *id != cluster.me);
-        let others = others.map(|id| (id, history.presence(id))).collect();
-        if history.has_gone_back() || !must_wait(cluster.me, voters, &others) {
-            end_doubt(core).await;
-        }
+        review_doubt(core, &standing.members).await?;
     }
     if history.is_current() && cluster.leader_in_reach(&standing).is_some() {
         history.vigil.begin(now_us());
@@ -138,26 +131,49 @@ async fn review_passed_over(core: &Arc<Core>) {
     }
 }
 
-fn is_behind_another(core: &Core) -> Result<bool> {
+async fn review_doubt(core: &Arc<Core>, members: &Members) -> Result<()> {
+    let cluster = &core.cluster;
+    let history = &cluster.history;
+    let voters = &members.voters;
+    // This comes first, so that no member counts as present whose log is not considered below.
+    let others = members.all().into_iter().filter(|id| *id != cluster.me);
+    let others = BTreeMap::from_iter(others.map(|id| (id, history.presence(id))));
+    if voters.iter().eq([&cluster.me]) && newer_log(core, cluster.others())?.is_some() {
+        // No leader will send a sole voter what it lacks, and a learner's saved memory may be too old to tell it.
+        history.memory.update(|memory| _ = memory.past.setback.get_or_insert_default());
+    }
+    let has_witness = others.values().any(|presence| *presence == Presence::Witness);
+    if history.has_gone_back() || has_witness || !voters.contains(&cluster.me) {
+        end_doubt(core).await;
+    } else if !must_wait(voters, &others) {
+        match newer_log(core, voters.iter().copied())? {
+            Some(newest) => *history.floor.lock() = Some(newest),
+            None => end_doubt(core).await,
+        }
+    }
+    Ok(())
+}
+
+/// Returns the end of the newest log among those of `members` that answer, if it is newer than this node's.
+fn newer_log(core: &Core, members: impl IntoIterator<Item = u64>) -> Result<Option<Id>> {
     let history = &core.cluster.history;
     let last = core.cluster.log()?.state()?.last;
-    let same_side = core.cluster.others().into_iter().filter(|id| history.fork(*id).is_none());
-    Ok(same_side.filter_map(|id| history.recent(id)?.account).any(|account| account.last > last))
+    let same_side = members.into_iter().filter(|id| history.fork(*id).is_none());
+    let newest = same_side.filter_map(|id| history.recent(id)?.account?.last).max();
+    Ok(newest.filter(|_| newest > last))
 }
 
 async fn end_doubt(core: &Arc<Core>) {
-    core.cluster.history.memory.update(|memory| memory.doubt = None);
+    let history = &core.cluster.history;
+    *history.floor.lock() = None;
+    history.memory.update(|memory| memory.doubt = None);
     save(core).await;
 }
 
-/// Whether an absent member may have writes that this node acknowledged, and that no member present knows of.
-fn must_wait(me: u64, voters: &BTreeSet<u64>, others: &BTreeMap<u64, Presence>) -> bool {
-    let any_is = |wanted| others.values().any(|presence| *presence == wanted);
+/// Whether an absent member may have writes that this voter acknowledged, and that no member present has.
+fn must_wait(voters: &BTreeSet<u64>, others: &BTreeMap<u64, Presence>) -> bool {
     let unchecked = voters.iter().filter(|id| others.get(id) != Some(&Presence::Answers)).count();
-    voters.contains(&me)
-        && unchecked * 2 > voters.len()
-        && any_is(Presence::Absent)
-        && !any_is(Presence::Witness)
+    unchecked * 2 > voters.len() && others.values().any(|presence| *presence == Presence::Absent)
 }
 
 pub(crate) fn waiting() -> Error {
@@ -225,20 +241,13 @@ mod tests {
             (2, &[Answers, Absent], false),
             (3, &[Absent, Absent], true),
             (3, &[Answers, Absent], true),
-            (3, &[Witness, Absent], false),
-            (3, &[Answers, Absent, Witness], false),
             (3, &[Answers, Answers, Absent], false),
             (5, &[Answers, Answers, Absent, Absent], true),
             (5, &[Answers, Answers, Answers, Absent], false),
         ] {
             let by_id = (2..).zip(others.iter().copied()).collect();
-            assert_eq!(must_wait(1, &(1..=voters).collect(), &by_id), waits, "{voters} voters");
+            assert_eq!(must_wait(&(1..=voters).collect(), &by_id), waits, "{voters} voters");
         }
-    }
-
-    #[test]
-    fn a_learner_never_waits() {
-        assert!(!must_wait(2, &[1].into(), &[(1, Absent)].into()));
     }
 
     #[test]

@@ -95,24 +95,25 @@ async fn catch_up(realm: Arc<Realm>, standing: watch::Sender<Standing>) {
 
 fn is_told_to_catch_up(realm: &Realm, members: &MemberList) -> bool {
     let me = realm.me();
-    let mut live = members.members.iter().flat_map(|it| &it.live);
     let has_leader_answered = members.seen_by.is_some_and(|id| id != me);
     has_leader_answered
-        || live.any(|it| it.history == Comparison::WentBack)
-        || awaits_others(members)
+        || any_is(members, Comparison::WentBack)
+        || any_is(members, Comparison::Waiting)
         || !realm.forks().is_empty()
         || realm.refusal().is_some()
         || realm.refusal_as_copy().is_some()
 }
 
-/// Whether a voter may be an old copy, and waits for members that are off.
-fn awaits_others(members: &MemberList) -> bool {
-    members.members.iter().flat_map(|it| &it.live).any(|it| it.history == Comparison::Waiting)
+fn any_is(members: &MemberList, history: Comparison) -> bool {
+    members.members.iter().flat_map(|it| &it.live).any(|it| it.history == history)
 }
 
+/// Whether a member that is or may be an old copy waits for one that is off.
 fn needs_a_person(members: &MemberList) -> bool {
+    let waits = any_is(members, Comparison::Waiting)
+        || (members.leader.is_none() && any_is(members, Comparison::WentBack));
     let mut live = members.members.iter().flat_map(|it| &it.live);
-    awaits_others(members) && live.any(|it| it.silent_ms.is_some())
+    waits && live.any(|it| it.silent_ms.is_some())
 }
 
 fn behind() -> Error {

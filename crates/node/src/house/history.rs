@@ -65,11 +65,10 @@ pub(super) fn closed_port_remedy(member: &MemberFacts) -> Option<String> {
 
 fn unsalvaged(member: u64) -> Problem {
     let title = format!("Some writes exist only in the old data directory of member {member}");
-    let reason =
-        "It was removed after a split, and its files and keys have not all been copied yet.";
+    let reason = "It was removed after a split, and its files, keys and revocations have not all been brought over yet.";
     let remedy = format!(
-        "Keep that directory, and run `althing salvage` on it. If you need nothing more from it, end this notice with \
-         `althing kv del {}`.",
+        "Keep that directory, and run `althing salvage` on it. If you have closed what that lists as open, or you need \
+         nothing more, end this notice with `althing kv del {}`.",
         Salvage::reminder_key(member)
     );
     Problem::new(format!("salvage-{member}"), title, reason, remedy)

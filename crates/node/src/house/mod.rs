@@ -276,6 +276,11 @@ impl MemberFacts {
         self.shown.live.as_ref().map(|live| live.history).unwrap_or_default()
     }
 
+    /// Whether it takes no part, because it is or may be an old copy.
+    fn is_held_back(&self) -> bool {
+        matches!(self.history(), Comparison::WentBack | Comparison::Waiting)
+    }
+
     fn fork(&self) -> Option<Fork> {
         self.shown.live.as_ref()?.fork
     }

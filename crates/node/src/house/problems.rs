@@ -8,7 +8,6 @@ use althing_capsules::Report;
 use althing_context::Urgency;
 use althing_protocol::UnfitCause;
 use althing_readings::Silence;
-use althing_realm::Comparison;
 use std::collections::BTreeSet;
 
 /// Grace period for elections, which take a second or two and need no user action.
@@ -147,7 +146,7 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> 
     let since_us =
         member.silent_since_us.filter(|_| !member.is_often_off() && member.fork().is_none())?;
     let mut reason = format!("It has not responded since {}.", words::time(since_us, facts.now_us));
-    let can_write = history::waiting_members(facts).next().is_none();
+    let can_write = !facts.answering().any(|it| it.votes() && it.is_held_back());
     if can_write && member.votes() && quorum.answering == quorum.needed {
         reason.push_str(" If one more machine fails, nothing can be written.");
     }
@@ -190,8 +189,7 @@ fn rejoined_remedy(facts: &Facts, member: &MemberFacts) -> Option<String> {
 }
 
 fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
-    let is_held_back = matches!(member.history(), Comparison::WentBack | Comparison::Waiting);
-    if member.silent_since_us.is_some() || (is_held_back && !member.has_stopped()) {
+    if member.silent_since_us.is_some() || (member.is_held_back() && !member.has_stopped()) {
         return None;
     }
     let id = member.shown.id;

@@ -71,6 +71,11 @@ impl Exposed {
         Ok(())
     }
 
+    /// Whether everything was compared, and nothing needs to be closed again.
+    pub(super) fn is_settled(&self) -> bool {
+        self.open_copies.is_empty() && self.revoked.is_empty() && self.not_compared.is_empty()
+    }
+
     pub(super) fn shown(&self) -> String {
         paragraph(
             "That side had these photos in a private folder, but here they are open; hide them again",

@@ -131,7 +131,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     summary.exposed = Exposed::find(&remote, &salvage, after, &summary.private_files).await;
     context.out.show(&summary, || shown(&summary))?;
     if is_whole_side && summary.failures.is_empty() && !args.dry_run {
-        end_reminder(context, &remote, reminder).await?;
+        if summary.exposed.is_settled() {
+            end_reminder(context, &remote, reminder).await?;
+        } else {
+            context.out.note(&format!(
+                "everything is copied; once the above is settled, an owner ends the reminder in `status` with: \
+                 althing kv del {reminder}"
+            ));
+        }
     }
     verdict(summary.failures.is_empty())
 }

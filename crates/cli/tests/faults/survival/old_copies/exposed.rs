@@ -1,6 +1,8 @@
 //! Tests what a salvage does about the things that the other side had closed.
 
-use crate::survival::{copy, put_image_back, says, take_cold_image};
+use super::{proceed, voter_and_learner};
+use crate::survival::{SPLIT, copy, put_image_back, says, take_cold_image, until_status_says};
+use althing_harness::Machine;
 use serde_json::{Value, json};
 use std::fs;
 
@@ -57,4 +59,33 @@ async fn salvage_names_what_the_other_side_had_revoked_or_hidden() {
     let summary: Value = serde_json::from_str(&by_ann).unwrap();
     assert_eq!(summary["open_copies"], json!(["/photos/a.jpg"]));
     assert!(summary["not_compared"].to_string().contains("who has access"), "{summary}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_reminder_lasts_while_a_revoked_token_works() {
+    let mut cluster = voter_and_learner(&[]).await;
+    says(&cluster.machines[0], "token new ben --role household");
+    take_cold_image(&mut cluster.machines[0]).await;
+    says(&cluster.machines[0], "token revoke ben");
+    cluster.agree().await;
+    cluster.machines.iter_mut().for_each(Machine::terminate);
+    put_image_back(&cluster.machines[0]);
+    cluster.machines[0].start().await;
+    proceed(&cluster.machines[0]).await;
+    says(&cluster.machines[0], "kv put /other side");
+    cluster.machines[1].start().await;
+    for machine in &cluster.machines {
+        until_status_says(machine, SPLIT).await;
+    }
+    cluster.machines[1].terminate();
+    let voter = &cluster.machines[0];
+    says(voter, "member remove 2 --yes");
+
+    let salvage = format!("salvage {}", cluster.machines[1].data().display());
+    let reminds = || voter.user.run(&["status"]).out.contains("only in the old data directory");
+    assert!(says(voter, &salvage).contains("ben"));
+    assert!(reminds());
+    says(voter, "token revoke ben");
+    says(voter, &salvage);
+    assert!(!reminds());
 }

@@ -2,14 +2,17 @@
 //! nothing, so it must name these.
 
 use crate::{
-    commands::{names::Names, recover::paragraph},
+    commands::{members, names::Names, recover::paragraph},
     prelude::*,
 };
 use althing_capsules::limits::PAGE_ITEMS_MAX;
 use althing_media::api::{CopiesInput, MEDIA_COPIES};
 use althing_node::{
     Salvage,
-    api::{TOKEN_LIST, realm::GRANT_LIST},
+    api::{
+        TOKEN_LIST,
+        realm::{GRANT_LIST, REALM_STATUS},
+    },
 };
 use althing_protocol::PublicKey;
 use serde::Serialize;
@@ -95,7 +98,11 @@ async fn revoked_keys(remote: &Remote, other_side: &Salvage, shared: u64) -> Res
         keys.extend(key.filter(|key| other_side.has_revoked(grant.id, key, shared)));
     }
     // Most people have only a role, which does not say when it was given.
-    let tokens = remote.send(TOKEN_LIST, &Nothing {}).await?.tokens;
+    let mut tokens = remote.send(TOKEN_LIST, &Nothing {}).await?.tokens;
+    if has_joined_after(remote, shared).await? {
+        // The other side cannot have known this machine's own tokens, whatever its clock says about their age.
+        tokens.retain(|it| it.is_everywhere);
+    }
     for token in tokens.into_iter().filter(|it| it.ends_us.is_some() && !it.has_ended) {
         let key = token.key.parse()?;
         if other_side.shuts_out(&key, token.created_us) {
@@ -104,4 +111,10 @@ async fn revoked_keys(remote: &Remote, other_side: &Salvage, shared: u64) -> Res
     }
     let names = Names::of(remote).await;
     Ok(keys.iter().map(|key| names.or_key(&key.to_string())).collect())
+}
+
+async fn has_joined_after(remote: &Remote, index: u64) -> Result<bool> {
+    let me = remote.send(REALM_STATUS, &Nothing {}).await?.member;
+    let list = members::list(remote, false).await?;
+    Ok(list.members.iter().any(|member| member.id == me && member.joined > index))
 }

@@ -68,7 +68,7 @@ async fn salvage(cluster: &mut Cluster, place: usize) -> String {
     let said = says(new, &line);
     assert!(says(new, &line).starts_with("Copied 0 paths"));
     let status = says(new, "status");
-    assert!(!status.contains(SPLIT) && !status.contains(reminder), "{status}");
+    assert!(!status.contains(SPLIT) && !status.contains(reminder), "{said}\n{status}");
     said
 }
 

@@ -25,8 +25,8 @@ enum PeerStatus {
 }
 
 impl History {
-    /// Whether this possibly rolled-back node may accept entries from `member`, or vote for it. With two voters, there would
-    /// otherwise be no leader to catch up from.
+    /// Whether this possibly rolled-back node may accept entries from `member`, or vote for it. With two voters, there
+    /// would otherwise be no leader to catch up from.
     pub(super) fn may_follow(&self, member: u64) -> bool {
         let Some(floor) = *self.floor.lock() else { return false };
         let has_all = |account: &Account| account.last >= Some(floor);

@@ -74,7 +74,12 @@ impl Salvage {
 
     /// Reads the writes that the node had set aside, which are no longer in its log. Blocks.
     pub fn last_writes(&self) -> Result<LastWrites> {
-        LastWrites::read(&self.dir, &self.replayed.realm)
+        let mut writes = LastWrites::read(&self.dir, &self.replayed.realm)?;
+        // Their folder may be private only on this side of the split.
+        for it in &mut writes.stranded {
+            it.is_private |= is_private(&self.replayed.grants, &it.path, self.last_us());
+        }
+        Ok(writes)
     }
 
     /// Calls `take` for each file and key written after entry `shared`, except readings. Blocks.

@@ -8,7 +8,10 @@ use std::{array, fs};
 
 /// Rolls a machine back to an image that lacks only `write`, whose commit is not recorded on any disk.
 async fn image_just_before(write: &str) -> Cluster {
-    let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
+    lose_write_of(owners(array::from_fn(|_| Machine::new(&[]))).await, write).await
+}
+
+async fn lose_write_of(mut cluster: Cluster, write: &str) -> Cluster {
     cluster.machines[0].user.write("note", "acknowledged");
     let write = write.replace("NOTE", &cluster.machines[0].user.path("note").to_string_lossy());
     // Warm up, since the first write of each kind takes several entries.
@@ -97,4 +100,17 @@ async fn the_last_write_survives_a_second_power_cut_while_catching_up() {
 
     let path = salvage_as_told(&mut cluster).await;
     assert_eq!(says(cluster.running(), &format!("kv get {path}")), "acknowledged");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_private_write_that_was_set_aside_is_not_salvaged_unasked() {
+    let cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
+    says(&cluster.machines[0], "private add /diary local");
+    let mut cluster = lose_write_of(cluster, "kv put /diary/last secret").await;
+    cluster.machines[0].start().await;
+    until_status_says(&cluster.machines[2], "althing salvage").await;
+    cluster.machines[0].terminate();
+    let old = cluster.machines[0].data().display().to_string();
+    let ran = cluster.machines[1].user.run(&["salvage", &old, "--after", "1"]);
+    assert!(ran.code == 1 && ran.out.contains("/diary/last: was private"), "{ran:?}");
 }

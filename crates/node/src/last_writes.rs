@@ -17,10 +17,20 @@ pub struct LastWrites {
 impl LastWrites {
     /// Reads the set-aside writes from the data directory `dir`. The node may be running. Blocks.
     pub fn read(dir: &Path, realm: &RealmId) -> Result<Self> {
+        Self::read_with(dir, realm, Vec::new())
+    }
+
+    /// Like [`read`](Self::read), but adds the `later` writes that are not set aside yet.
+    pub(crate) fn read_with(
+        dir: &Path,
+        realm: &RealmId,
+        later: Vec<v1::Instruction>,
+    ) -> Result<Self> {
+        let set_aside = ReplacedWrites::of(&data_dir::realm(dir)).instructions()?;
         let mut values = BTreeMap::new();
         let mut others = Vec::new();
         let mut may_be_private = false;
-        for instruction in ReplacedWrites::of(&data_dir::realm(dir)).instructions()? {
+        for instruction in set_aside.into_iter().chain(later) {
             let Some(steps) = steps(&instruction)? else {
                 may_be_private |= instruction.program_id == SYS;
                 others.push(format!("{}/{}", instruction.program_id, instruction.method));

@@ -72,9 +72,10 @@ impl Salvage {
         self.replayed.view.applied().timestamp_us
     }
 
-    /// Reads the writes that the node had set aside, which are no longer in its log. Blocks.
+    /// Reads the writes that Raft overwrote in the node's log. Blocks.
     pub fn last_writes(&self) -> Result<LastWrites> {
-        let mut writes = LastWrites::read(&self.dir, &self.replayed.realm)?;
+        let pending = self.replayed.pending_instructions()?;
+        let mut writes = LastWrites::read_with(&self.dir, &self.replayed.realm, pending)?;
         // Their folder may be private only on this side of the split.
         for it in &mut writes.stranded {
             it.is_private |= is_private(&self.replayed.grants, &it.path, self.last_us());

@@ -69,7 +69,17 @@ pub struct Replayed {
     /// Entries of the log that this node could not run.
     pub stuck: Option<Stuck>,
     /// Keeps the store open, which `view` requires.
-    _core: Arc<Core>,
+    core: Arc<Core>,
+}
+
+impl Replayed {
+    /// Returns the writes that Raft overwrote, and that the node had yet to [set aside](crate::ReplacedWrites). Blocks.
+    ///
+    /// # Errors
+    /// Disk errors.
+    pub fn pending_instructions(&self) -> Result<Vec<v1::Instruction>> {
+        cluster::history::pending_instructions(&self.core)
+    }
 }
 
 impl Opening {
@@ -88,7 +98,7 @@ impl Opening {
             view,
             forked_after: core.cluster.history.forked_after(),
             stuck,
-            _core: core,
+            core,
         })
     }
 

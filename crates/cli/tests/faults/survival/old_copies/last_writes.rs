@@ -67,12 +67,8 @@ async fn a_file_written_between_an_image_and_a_power_cut_is_kept() {
     assert_eq!(says(cluster.running(), &format!("file get {path}")), "acknowledged");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn salvaging_an_old_directory_also_copies_what_it_had_set_aside() {
-    let mut cluster = image_just_before("kv put /last acknowledged").await;
-    cluster.machines[0].start().await;
-    let is_split = until_status_says(&cluster.machines[2], "althing salvage").await.contains(SPLIT);
-    cluster.machines[0].terminate();
+/// Salvages the directory of the first machine, which has stopped, and checks that its last write is back.
+fn salvage_directory(cluster: &Cluster, is_split: bool) {
     // Without a split, the old log has nothing that the realm lacks.
     let after = if is_split { "" } else { " --after 1000000" };
     let line = format!("salvage {}{after}", cluster.machines[0].data().display());
@@ -81,23 +77,45 @@ async fn salvaging_an_old_directory_also_copies_what_it_had_set_aside() {
     assert_eq!(says(&cluster.machines[1], &format!("kv get {path}")), "acknowledged");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_last_write_survives_a_second_power_cut_while_catching_up() {
-    let mut cluster = image_just_before("kv put /last acknowledged").await;
-    // With this in the way, the node truncates its log but cannot set the write aside yet. It blocks the
-    // temporary file, because anything at the final name makes the node announce writes to salvage.
+/// Cuts the first machine's power after it has truncated its log, but before it has set the write aside. Returns
+/// whether it found a split instead.
+async fn interrupt_catching_up(cluster: &mut Cluster) -> bool {
+    // This blocks the temporary file, because anything at the final name makes the node announce writes to salvage.
     let obstacle = cluster.machines[0].data().join("realm/log/replaced.new");
     fs::create_dir(&obstacle).unwrap();
     cluster.machines[0].start().await;
     let user = &cluster.machines[0].user;
+    let is_split = || user.run(&["status"]).out.contains(SPLIT);
     until("the node has caught up or split", async || {
-        user.run(&["status"]).out.contains(SPLIT)
-            || user.run(&["kv", "get", "/other"]).out.contains("side")
+        is_split() || user.run(&["kv", "get", "/other"]).out.contains("side")
     })
     .await;
+    let is_split = is_split();
     cut_power(&mut cluster.machines[..1]);
     fs::remove_dir(obstacle).unwrap();
+    is_split
+}
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn salvaging_an_old_directory_also_copies_what_it_had_set_aside() {
+    let mut cluster = image_just_before("kv put /last acknowledged").await;
+    cluster.machines[0].start().await;
+    let is_split = until_status_says(&cluster.machines[2], "althing salvage").await.contains(SPLIT);
+    cluster.machines[0].terminate();
+    salvage_directory(&cluster, is_split);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn salvaging_an_old_directory_also_copies_what_it_had_yet_to_set_aside() {
+    let mut cluster = image_just_before("kv put /last acknowledged").await;
+    let is_split = interrupt_catching_up(&mut cluster).await;
+    salvage_directory(&cluster, is_split);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_last_write_survives_a_second_power_cut_while_catching_up() {
+    let mut cluster = image_just_before("kv put /last acknowledged").await;
+    interrupt_catching_up(&mut cluster).await;
     let path = salvage_as_told(&mut cluster).await;
     assert_eq!(says(cluster.running(), &format!("kv get {path}")), "acknowledged");
 }

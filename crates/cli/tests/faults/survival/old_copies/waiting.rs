@@ -18,6 +18,12 @@ const PROCEED: &str = "althing proceed";
 const PROCEEDED: &str = "has proceeded without";
 const DAY_S: i64 = 86_400;
 
+async fn three_with_clocks() -> (Cluster, Vec<Clock>) {
+    let mut machines = array::from_fn::<_, 3, _>(|_| Machine::new(&[]));
+    let clocks = Vec::from_iter(machines.iter_mut().map(Clock::of));
+    (Cluster::on(machines.into()).await, clocks)
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_old_image_and_a_machine_that_was_off_do_not_undo_a_revocation() {
     let mut cluster = Cluster::of(3).await;
@@ -141,9 +147,7 @@ async fn an_image_of_the_sole_voter_waits_for_its_learner_and_loses_nothing() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_machines_go_on_after_a_power_cut_but_wait_for_a_person_after_days() {
-    let mut machines = array::from_fn::<_, 3, _>(|_| Machine::new(&[]));
-    let clocks = Vec::from_iter(machines.iter_mut().map(Clock::of));
-    let mut cluster = Cluster::on(machines.into()).await;
+    let (mut cluster, clocks) = three_with_clocks().await;
     let token = cluster.machines[0].user.path("ben").display().to_string();
     says(&cluster.machines[0], &format!("token new ben --role household --out {token}"));
     cluster.agree().await;
@@ -218,14 +222,55 @@ async fn an_old_image_without_a_history_file_waits_too() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_machine_that_kept_running_vouches_for_one_on_a_new_disk() {
+async fn a_copy_waits_beside_a_member_that_was_cut_off() {
     let mut cluster = Cluster::of(3).await;
-    cluster.machines[2].terminate();
-    says(&cluster.machines[0], "kv put /key before");
-    cluster.machines[1].terminate();
-    take_image(&cluster.machines[1]);
+    cluster.hand_over(0).await;
+    until_status_says(&cluster.machines[2], &format!("3 machines agree. {MAY_FAIL}")).await;
+    cluster.machines[2].pause();
+    take_cold_image(&mut cluster.machines[1]).await;
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    cut_power(&mut cluster.machines[..2]);
     put_image_back(&cluster.machines[1]);
+    cluster.machines[2].resume();
+    cluster.machines[1].start().await;
+    until_status_says(&cluster.machines[2], PROCEED).await;
+
+    cluster.machines[0].start().await;
+    until_status_says(&cluster.machines[1], &format!("3 machines agree. {MAY_FAIL}")).await;
+    assert_eq!(says(&cluster.machines[1], "kv get /key"), "acknowledged");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_machine_that_kept_running_vouches_for_one_that_was_off_for_days() {
+    let (mut cluster, clocks) = three_with_clocks().await;
+    cluster.hand_over(0).await;
+    // Its last start leaves a stamp that is three days old.
+    cluster.machines[1].terminate();
+    clocks[1].shift(-3 * DAY_S);
+    cluster.machines[1].start().await;
+    cluster.machines[1].terminate();
+    clocks[1].shift(0);
+    says(&cluster.machines[0], "kv put /key before");
+    cluster.machines[2].terminate();
     cluster.machines[1].start().await;
     says(&cluster.machines[1], "kv put /key after");
     assert_eq!(says(&cluster.machines[0], "kv get /key"), "after");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_resumed_snapshot_of_a_virtual_machine_vouches_for_nobody() {
+    for resumed_at in [0, 3 * DAY_S] {
+        let (mut cluster, clocks) = three_with_clocks().await;
+        cluster.hand_over(0).await;
+        until_status_says(&cluster.machines[0], &format!("3 machines agree. {MAY_FAIL}")).await;
+        cluster.machines[0].pause();
+        cut_power(&mut cluster.machines[1..]);
+        clocks[0].shift(resumed_at);
+        clocks[1].shift(3 * DAY_S);
+        cluster.machines[0].resume();
+        cluster.machines[1].start().await;
+        until_status_says(&cluster.machines[0], PROCEED).await;
+        let refusal = cluster.machines[1].user.fails(&["kv", "put", "/key", "side"]).2;
+        assert!(refusal.contains("waits for the members that are off"), "{refusal}");
+    }
 }

@@ -95,10 +95,14 @@ pub(super) struct Account {
     /// Whether the member may be an old copy, and waits for a [witness](super::witness).
     #[prost(bool, tag = "9")]
     pub(super) is_waiting: bool,
+    /// Whether a person has just told the member to proceed.
     #[prost(bool, tag = "10")]
-    pub(super) is_witness: bool,
+    pub(super) is_proceeding: bool,
     #[prost(uint64, repeated, tag = "11")]
     pub(super) passed_over: Vec<u64>,
+    /// When the member last had a leader, unless it has slept since.
+    #[prost(uint64, optional, tag = "12")]
+    pub(super) led_us: Option<u64>,
 }
 
 impl Account {
@@ -136,8 +140,9 @@ impl Account {
             followers: followers.into_keys().collect(),
             has_replaced_writes: core.cluster.history.has_replaced_writes.load(Ordering::Relaxed),
             is_waiting,
-            is_witness: core.cluster.history.vigil.is_witness(now_us()),
+            is_proceeding: core.cluster.history.is_proceeding(),
             passed_over: memory.passed_over.clone(),
+            led_us: core.cluster.history.vigil.lock().led_us(now_us()),
         })
     }
 }

@@ -11,6 +11,7 @@
 //!   stamp    tells that this node may be an old copy    witness makes such a node wait for the others
 //!   introduction  sends the member list to a node rolled back to before the others joined
 //!   replaced      saves writes from just before a power cut that Raft overwrote
+//!   vigil         tracks whether this node can vouch for one that waits
 //! ```
 
 mod chain;
@@ -24,6 +25,7 @@ mod rejoin;
 mod replaced;
 mod spans;
 mod stamp;
+mod vigil;
 mod witness;
 
 pub(super) use compare::{answer, compare};
@@ -32,6 +34,7 @@ pub(super) use introduction::accept_introduction;
 pub(super) use refill::entries;
 pub(crate) use refill::refill;
 pub use replaced::ReplacedWrites;
+pub(crate) use replaced::pending_instructions;
 pub(crate) use spans::note_cut;
 pub(crate) use stamp::Doubt;
 pub(super) use witness::waiting;
@@ -58,7 +61,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::watch;
-use witness::Vigil;
+use vigil::Vigil;
 
 /// How long a comparison stays valid. Members compare every second.
 const FRESH: Duration = Duration::from_secs(5);
@@ -138,7 +141,8 @@ pub(crate) struct History {
     /// Time of the last poll, in hours since the Unix epoch.
     hour: AtomicU64,
     has_replaced_writes: AtomicBool,
-    vigil: Vigil,
+    vigil: Mutex<Vigil>,
+    told_to_proceed: Mutex<Option<Instant>>,
 }
 
 #[derive(Clone)]

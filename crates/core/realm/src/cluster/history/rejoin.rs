@@ -33,6 +33,12 @@ impl History {
         self.compared.lock().get(&member).is_some_and(|it| it.account.as_ref().is_none_or(has_all))
     }
 
+    /// Keeps the lowest target seen, or the node would never catch up with a busy realm.
+    pub(super) fn lower_floor(&self, found: Id) {
+        let mut floor = self.floor.lock();
+        *floor = Some(floor.map_or(found, |known| known.min(found)));
+    }
+
     fn witnesses(&self, members: Vec<u64>) -> BTreeMap<u64, PeerStatus> {
         let witness = |id| match self.recent(id).map(|compared| compared.account) {
             _ if self.fork(id).is_some() => (id, PeerStatus::Forked),
@@ -51,13 +57,10 @@ pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
     let Some(setback) = history.memory.get().past.setback else { return Ok(()) };
     let log = cluster.log()?;
     let own = Account::own(core, &log)?;
-    let found = floor(&own, setback.held, &history.witnesses(cluster.others()));
-    let floor = {
-        // Keep the lowest target seen, or the node would never catch up with a busy realm.
-        let mut floor = history.floor.lock();
-        *floor = floor.take().into_iter().chain(found).min();
-        *floor
-    };
+    if let Some(found) = floor(&own, setback.held, &history.witnesses(cluster.others())) {
+        history.lower_floor(found);
+    }
+    let floor = *history.floor.lock();
     if floor.is_none() {
         return Ok(());
     }

@@ -191,7 +191,7 @@ async fn set_aside(core: &Arc<Core>, tail: &Tail) -> Result<()> {
     blocking_with(core, |core| {
         let mut lost = Vec::new();
         for envelope in replaced.into_iter().rev() {
-            if !was_retried(core, &envelope)? {
+            if !has_outcome(core, &envelope)? {
                 lost.push(envelope);
             }
         }
@@ -224,8 +224,21 @@ async fn is_replaced(core: &Arc<Core>, id: Id) -> Result<bool> {
     Ok(point.is_none_or(|point| point.id != id))
 }
 
-/// Returns whether the client retried the write and it has an outcome. Blocks.
-fn was_retried(core: &Core, envelope: &v1::Envelope) -> Result<bool> {
+/// Returns the instructions of saved writes that have no outcome in the state. Once the whole log is applied, Raft has
+/// overwritten these, but the node stopped before it had set them aside. Blocks.
+pub(crate) fn pending_instructions(core: &Core) -> Result<Vec<v1::Instruction>> {
+    let tails = core.cluster.history.memory.get().tails.clone();
+    let mut instructions = Vec::new();
+    for PendingWrite { envelope, .. } in tails.iter().flat_map(|tail| &tail.writes) {
+        if !has_outcome(core, envelope)? {
+            instructions.extend(Batch::decode(envelope)?.instructions);
+        }
+    }
+    Ok(instructions)
+}
+
+/// Returns whether the write was applied, perhaps because the client retried it. Blocks.
+fn has_outcome(core: &Core, envelope: &v1::Envelope) -> Result<bool> {
     let view = core.store.view();
     let decision =
         core.machine.admit(&view, &Batch::decode(envelope)?, view.applied().timestamp_us);

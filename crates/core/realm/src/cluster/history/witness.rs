@@ -4,13 +4,16 @@
 //! that lacks later writes, so that revoked people get back in and devices follow old requests. The node therefore
 //! waits until one of these holds:
 //!
-//! - A *witness* answers: a member that has had a leader within the last day, and has been running ever since.
+//! - It was only off for long, and a *witness* answers: a member that has had a leader within the last day, and has been
+//!   awake ever since.
 //! - Every majority includes another voter that answers, or no member is missing, and none of those has a newer log.
 //!   Their memory of this node may be too old to reveal a copy, so until then it helps to elect only the newest log.
-//! - A person tells a member to proceed, which makes it a witness.
+//! - A person tells a member to proceed, which makes that one a witness for any node.
 
 use super::{
-    Comparison, History, save,
+    Comparison, History,
+    compare::Account,
+    save,
     stamp::{AGE_US_MAX, Doubt},
 };
 use crate::{Realm, now_us, realm::Core};
@@ -18,48 +21,14 @@ use althing_log::{Id, Members};
 use althing_protocol::{Error, Result};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::Arc,
     time::{Duration, Instant},
 };
 use tokio::time::sleep;
 
-/// A longer pause between two polls means that the machine slept, and may have missed something.
-const PAUSE_US_MAX: u64 = 60_000_000;
 /// How long the members may take to hear that they are to proceed, and to elect a leader.
 const LEADER_WAIT: Duration = Duration::from_secs(15);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
-
-/// Tracks whether this node is a witness.
-#[derive(Default)]
-pub(super) struct Vigil {
-    /// Time of the last poll as a witness, or zero. By the wall clock, because the monotonic one stops during sleep.
-    polled_us: AtomicU64,
-    /// When it last had a leader. A member that is cut off from the others misses as much as one that is off.
-    led_us: AtomicU64,
-}
-
-impl Vigil {
-    pub(super) fn is_witness(&self, now_us: u64) -> bool {
-        let polled_us = self.polled_us.load(Ordering::Relaxed);
-        polled_us != 0
-            && polled_us.abs_diff(now_us) <= PAUSE_US_MAX
-            && self.led_us.load(Ordering::Relaxed).abs_diff(now_us) <= AGE_US_MAX
-    }
-
-    fn begin(&self, now_us: u64) {
-        self.led_us.store(now_us, Ordering::Relaxed);
-        self.polled_us.store(now_us, Ordering::Relaxed);
-    }
-
-    fn keep(&self, now_us: u64) {
-        if self.is_witness(now_us) {
-            self.polled_us.store(now_us, Ordering::Relaxed);
-        }
-    }
-}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Presence {
@@ -81,14 +50,30 @@ impl History {
         self.memory.get().passed_over.contains(&member)
     }
 
-    fn presence(&self, member: u64) -> Presence {
+    pub(super) fn is_proceeding(&self) -> bool {
+        self.told_to_proceed.lock().is_some_and(|at| at.elapsed() < LEADER_WAIT)
+    }
+
+    fn is_absent(&self, member: u64) -> bool {
+        self.recent(member).is_none()
+    }
+
+    fn presence(&self, member: u64, doubt: Doubt) -> Presence {
         match self.recent(member).map(|compared| compared.account) {
             None => Presence::Absent,
-            Some(Some(account)) if !account.is_witness => Presence::Answers,
+            Some(Some(account)) if !is_witness(&account, doubt, now_us()) => Presence::Answers,
             // An older release cannot say, and a mixed realm must behave as it did before.
             Some(_) => Presence::Witness,
         }
     }
+}
+
+/// Whether the member that gave `account` vouches for this node.
+fn is_witness(account: &Account, doubt: Doubt, now_us: u64) -> bool {
+    // This node's clock decides, because a virtual machine that resumes an old snapshot also resumes its time.
+    let is_recent = |led_us: u64| led_us.abs_diff(now_us) <= AGE_US_MAX;
+    // A member that was cut off has missed as much as one that was off, and a copy may be of any age.
+    account.is_proceeding || (doubt == Doubt::LongOff && account.led_us.is_some_and(is_recent))
 }
 
 /// Ends this node's wait if it can, and notes whether it is a witness. Runs after each poll.
@@ -97,14 +82,9 @@ pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
     let history = &cluster.history;
     review_passed_over(core).await;
     let standing = cluster.standing()?;
-    if history.memory.get().doubt.is_some() {
-        review_doubt(core, &standing.members).await?;
-    }
-    if history.is_current() && cluster.leader_in_reach(&standing).is_some() {
-        history.vigil.begin(now_us());
-    } else {
-        history.vigil.keep(now_us());
-    }
+    review_doubt(core, &standing.members).await?;
+    let has_leader = history.is_current() && cluster.leader_in_reach(&standing).is_some();
+    history.vigil.lock().record_poll(now_us(), has_leader);
     Ok(())
 }
 
@@ -119,7 +99,7 @@ async fn review_passed_over(core: &Arc<Core>) {
     members.extend(&known);
     members.retain(|id| {
         let is_member = cluster.links.directory().removed_at(*id).is_none();
-        *id != cluster.me && is_member && history.presence(*id) == Presence::Absent
+        *id != cluster.me && is_member && history.is_absent(*id)
     });
     if members != known {
         history.memory.update(|memory| {
@@ -134,10 +114,12 @@ async fn review_passed_over(core: &Arc<Core>) {
 async fn review_doubt(core: &Arc<Core>, members: &Members) -> Result<()> {
     let cluster = &core.cluster;
     let history = &cluster.history;
+    let Some(doubt) = history.memory.get().doubt else { return Ok(()) };
+    let doubt = doubt.try_into().unwrap_or(Doubt::Copied);
     let voters = &members.voters;
     // This comes first, so that no member counts as present whose log is not considered below.
     let others = members.all().into_iter().filter(|id| *id != cluster.me);
-    let others = BTreeMap::from_iter(others.map(|id| (id, history.presence(id))));
+    let others = BTreeMap::from_iter(others.map(|id| (id, history.presence(id, doubt))));
     if voters.iter().eq([&cluster.me]) && newer_log(core, cluster.others())?.is_some() {
         // No leader will send a sole voter what it lacks, and a learner's saved memory may be too old to tell it.
         history.memory.update(|memory| _ = memory.past.setback.get_or_insert_default());
@@ -146,9 +128,11 @@ async fn review_doubt(core: &Arc<Core>, members: &Members) -> Result<()> {
     if history.has_gone_back() || has_witness || !voters.contains(&cluster.me) {
         end_doubt(core).await;
     } else if !must_wait(voters, &others) {
+        let last = cluster.log()?.state()?.last;
+        let has_reached_floor = history.floor.lock().is_some_and(|floor| last >= Some(floor));
         match newer_log(core, voters.iter().copied())? {
-            Some(newest) => *history.floor.lock() = Some(newest),
-            None => end_doubt(core).await,
+            Some(newest) if !has_reached_floor => history.lower_floor(newest),
+            _ => end_doubt(core).await,
         }
     }
     Ok(())
@@ -202,7 +186,7 @@ impl Realm {
             return Ok(false);
         }
         let voters = cluster.standing()?.members.voters;
-        let runs = |id: &&u64| **id == cluster.me || history.presence(**id) != Presence::Absent;
+        let runs = |id: &&u64| **id == cluster.me || !history.is_absent(**id);
         let running = voters.iter().filter(runs).count();
         if running * 2 <= voters.len() {
             return Err(Error::conflict(format!(
@@ -212,13 +196,12 @@ impl Realm {
         }
         tracing::warn!("told to proceed without the members that are off");
         let mut absent = cluster.others();
-        absent.retain(|id| history.presence(*id) == Presence::Absent);
+        absent.retain(|id| history.is_absent(*id));
         history.memory.update(|memory| memory.passed_over = absent);
         end_doubt(&self.core).await;
-        history.vigil.begin(now_us());
-        let begun = Instant::now();
+        *history.told_to_proceed.lock() = Some(Instant::now());
         while let Err(error) = cluster.read_index().await {
-            if begun.elapsed() >= LEADER_WAIT {
+            if !history.is_proceeding() {
                 return Err(error);
             }
             sleep(RETRY_PAUSE).await;
@@ -251,23 +234,17 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_that_slept_is_no_witness() {
-        let vigil = Vigil::default();
-        assert!(!vigil.is_witness(1));
-        vigil.begin(1);
-        assert!(vigil.is_witness(1 + PAUSE_US_MAX));
-        vigil.keep(2 + PAUSE_US_MAX);
-        assert!(!vigil.is_witness(2 + PAUSE_US_MAX));
-    }
-
-    #[test]
-    fn a_machine_without_a_leader_is_a_witness_for_one_day() {
-        let vigil = Vigil::default();
-        vigil.begin(1);
-        for poll in 0..=AGE_US_MAX / PAUSE_US_MAX {
-            vigil.keep(1 + poll * PAUSE_US_MAX);
+    fn a_recent_leader_vouches_only_for_a_machine_that_was_merely_off() {
+        let now_us = 3 * AGE_US_MAX;
+        for (led_us, is_recent) in [
+            (None, false),
+            (Some(2 * AGE_US_MAX - 1), false),
+            (Some(2 * AGE_US_MAX), true),
+            (Some(now_us), true),
+        ] {
+            let account = Account { led_us, ..Account::default() };
+            assert_eq!(is_witness(&account, Doubt::LongOff, now_us), is_recent, "{led_us:?}");
+            assert!(!is_witness(&account, Doubt::Copied, now_us), "{led_us:?}");
         }
-        assert!(vigil.is_witness(1 + AGE_US_MAX));
-        assert!(!vigil.is_witness(2 + AGE_US_MAX));
     }
 }

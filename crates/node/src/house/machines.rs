@@ -38,6 +38,7 @@ fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State,
     let is = live.map_or("", |live| live.is.as_str());
     let is_behind = live.and_then(|live| live.behind).is_some_and(|behind| behind > BEHIND_MAX);
     let is_stalled = live.is_some_and(|live| live.stalled_ms.is_some());
+    let is_unheard = live.is_some_and(|live| live.heard_ms_ago.is_none());
     let is_new = is == "none" || (is == "learner" && member.is_voter());
     match member.unfit() {
         _ if member.fork().is_some() => (State::Unfit, "has different writes"),
@@ -57,6 +58,8 @@ fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State,
             (State::CatchingUp, "waits for the others")
         }
         Some(why) => (State::Unfit, why),
+        // After a start or an election, a member has a few seconds to answer before it counts as away.
+        None if is_unheard => (State::CatchingUp, "has not answered yet"),
         None if is_new || is_behind || is_stalled => (State::CatchingUp, "catching up"),
         None if leads => (State::Well, "leads"),
         None if member.is_voter() => (State::Well, "votes"),

@@ -115,6 +115,18 @@ fn machine_counts_as_agreeing_only_after_its_history_is_verified() {
 }
 
 #[test]
+fn machine_that_has_not_answered_yet_is_not_called_well() {
+    let mut facts = well(3);
+    facts.members[2].shown.live = Some(MemberNow { is: "voter".into(), ..MemberNow::default() });
+    facts.reports.remove(&3);
+    let house = House::of(&facts);
+    let attic = &house.machines[2];
+    assert_eq!((attic.state, attic.says.as_str()), (State::CatchingUp, "has not answered yet"));
+    assert_eq!(house.sentence, "Nothing needs you, as far as this machine can tell.");
+    assert_eq!(house.may_fail, 0);
+}
+
+#[test]
 fn offline_machine_is_reported_with_time_and_impact() {
     let remedy = "Start the machine. If it is gone for good, first check what depends on it. [althing status \
                   --without 3]";

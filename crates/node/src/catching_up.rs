@@ -1,7 +1,7 @@
 //! Keeps a node from serving with rights that it knows to be outdated.
 //!
-//! A node that was off, or was started from an old copy, may lack revocations. Once another member has given it a
-//! reason to think so, it must catch up before it answers. After that, it may serve local reads even if it is cut off.
+//! A node that was off or cut off, or was started from an old copy, may lack revocations. Once another member has given
+//! it a reason to think so, it must catch up before it answers. Without one, it may serve local reads even if it is alone.
 
 use crate::callers::LOCAL;
 use althing_operations::{Caller, Freshness, task::spawn};
@@ -28,7 +28,7 @@ enum Standing {
     Behind,
 }
 
-/// What this node has learned about its state since it started.
+/// What this node has learned about its state.
 pub(crate) struct CatchingUp {
     realm: Arc<Realm>,
     standing: watch::Receiver<Standing>,
@@ -39,7 +39,7 @@ impl CatchingUp {
     pub(crate) fn start(realm: Arc<Realm>, stopping: CancellationToken) -> Self {
         let (sender, standing) = watch::channel(Standing::Starting);
         if !realm.observes() {
-            let task = catch_up(Arc::clone(&realm), sender);
+            let task = track(Arc::clone(&realm), sender);
             spawn(stopping.run_until_cancelled_owned(task));
         }
         Self { realm, standing }
@@ -71,11 +71,27 @@ impl CatchingUp {
     }
 }
 
-/// Updates `standing` until the node has caught up once.
-async fn catch_up(realm: Arc<Realm>, standing: watch::Sender<Standing>) {
+/// Keeps `standing` up to date.
+async fn track(realm: Arc<Realm>, standing: watch::Sender<Standing>) {
+    catch_up_after_start(&realm, &standing).await;
+    loop {
+        realm.until_leaderless().await;
+        let members = realm.members_now().await;
+        if members.is_ok_and(|it| it.leader.is_none() && may_be_outdated(&realm, &it)) {
+            catch_up(&realm, &standing).await;
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+async fn catch_up_after_start(realm: &Arc<Realm>, standing: &watch::Sender<Standing>) {
+    let has_leader_answered =
+        |members: &MemberList| members.seen_by.is_some_and(|id| id != realm.me());
     loop {
         match realm.members_now().await {
-            Ok(members) if is_told_to_catch_up(&realm, &members) => break,
+            Ok(members) if has_leader_answered(&members) || may_be_outdated(realm, &members) => {
+                return catch_up(realm, standing).await;
+            }
             Ok(members) => {
                 standing.send_replace(Standing::Serving);
                 if members.leader.is_some() && realm.catch_up().await.is_done() {
@@ -86,6 +102,9 @@ async fn catch_up(realm: Arc<Realm>, standing: watch::Sender<Standing>) {
         }
         sleep(POLL_INTERVAL).await;
     }
+}
+
+async fn catch_up(realm: &Arc<Realm>, standing: &watch::Sender<Standing>) {
     standing.send_replace(Standing::Behind);
     while realm.view(Freshness::Linearizable).await.is_err() {
         sleep(POLL_INTERVAL).await;
@@ -93,11 +112,8 @@ async fn catch_up(realm: Arc<Realm>, standing: watch::Sender<Standing>) {
     standing.send_replace(Standing::Serving);
 }
 
-fn is_told_to_catch_up(realm: &Realm, members: &MemberList) -> bool {
-    let me = realm.me();
-    let has_leader_answered = members.seen_by.is_some_and(|id| id != me);
-    has_leader_answered
-        || any_is(members, Comparison::WentBack)
+fn may_be_outdated(realm: &Realm, members: &MemberList) -> bool {
+    any_is(members, Comparison::WentBack)
         || any_is(members, Comparison::Waiting)
         || !realm.forks().is_empty()
         || realm.refusal().is_some()
@@ -118,8 +134,8 @@ fn needs_a_person(members: &MemberList) -> bool {
 
 fn behind() -> Error {
     Error::unavailable(
-        "this machine has not caught up with the others since it started, so it cannot tell who still has access; \
-         try again, or use another machine. Its owner can see why with `althing status` there",
+        "this machine has not caught up with the others, so it cannot tell who still has access; try again, or \
+         use another machine. Its owner can see why with `althing status` there",
     )
     .retry_after_ms(500)
 }

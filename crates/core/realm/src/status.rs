@@ -14,7 +14,7 @@ fn waits_for(core: &Core, standing: &Leadership) -> Option<String> {
         return Some("the writes that its old copy of the data lacks".into());
     }
     if core.cluster.history.doubt().is_some() {
-        return Some("the members that are off, which may have later writes".into());
+        return Some("the other members, which may have later writes".into());
     }
     if !core.cluster.observes() && core.cluster.leader_in_reach(standing).is_none() {
         return Some(match core.cluster.pulse.refusal() {

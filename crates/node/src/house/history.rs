@@ -115,6 +115,12 @@ pub(super) fn waiting_members(facts: &Facts) -> impl Iterator<Item = &MemberFact
     facts.answering().filter(|member| member.history() == Comparison::Waiting)
 }
 
+/// Whether a member waits, and the realm cannot go on without it. An old copy of a leader believes that it still leads.
+pub(super) fn is_held_up(facts: &Facts) -> bool {
+    let leader = facts.members.iter().find(|it| facts.leader == Some(it.shown.id));
+    waiting_members(facts).next().is_some() && leader.is_none_or(MemberFacts::is_held_back)
+}
+
 /// Explains why a majority that is running does not go on.
 pub(super) fn waiting(facts: &Facts) -> Option<Problem> {
     let member = waiting_members(facts).next()?;

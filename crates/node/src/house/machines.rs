@@ -25,7 +25,8 @@ impl Machine {
             says: says.to_owned(),
             // Keep the timestamp fixed while the member is offline, or the status would change every second.
             heard_us: member.silent_since_us.or(heard_us),
-            behind: live.and_then(|live| live.behind),
+            // A leader that has never heard from a member takes its log to be empty.
+            behind: heard_ms_ago.and(live).and_then(|live| live.behind),
             address: shown.address.clone(),
             version: live.and_then(|live| live.version.clone()),
             without: facts.is_in_touch().then(|| outlook::without(facts, &[shown.id].into())),

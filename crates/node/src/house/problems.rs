@@ -107,7 +107,7 @@ fn of_other_machines(facts: &Facts) -> impl Iterator<Item = Problem> {
 }
 
 fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Problem> {
-    if quorum.is_there() && history::waiting_members(facts).next().is_some() {
+    if quorum.is_there() && history::is_held_up(facts) {
         return history::waiting(facts);
     }
     // Do not suggest the usual recovery during a fork, because it would discard the other side's writes.

@@ -59,7 +59,7 @@ pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail
             "{answering} of {voters} machines {verb} responding, and writes need {needed}."
         );
     }
-    if history::waiting_members(facts).next().is_some() {
+    if history::is_held_up(facts) {
         return "Nothing can be written until the others have answered.".to_owned();
     }
     if !facts.unsalvaged.is_empty() {

@@ -213,7 +213,10 @@ async fn open(remote: &Remote, typed: &Path, after: Option<u64>) -> Result<(Salv
         return Err(refusal("belongs to another realm than the running node; check --data"));
     }
     let after = after.or(salvage.replayed.forked_after).ok_or_else(|| {
-        refusal("its node knew of no split; name the last entry that both sides share with --after")
+        refusal(
+            "its node knew of no split; name the directory of the machine that you removed. If this is the one, name \
+             the last entry that both sides share with --after",
+        )
     })?;
     Ok((salvage, after))
 }

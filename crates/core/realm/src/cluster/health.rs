@@ -22,6 +22,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
+use tokio::sync::watch;
 
 /// The poll interval.
 const TICK: Duration = Duration::from_secs(1);
@@ -88,9 +89,9 @@ impl HealthReport {
 pub(crate) struct Pulse {
     heard: Mutex<BTreeMap<u64, HealthReport>>,
     /// When this node began polling the others continuously, if it is doing so.
-    asks_since: Mutex<Option<Instant>>,
+    asks_since: watch::Sender<Option<Instant>>,
     /// When the leader became unreachable, if it still is.
-    leaderless_since: Mutex<Option<Instant>>,
+    leaderless_since: watch::Sender<Option<Instant>>,
     /// When each member's last Raft call arrived.
     spoke: Mutex<BTreeMap<u64, Instant>>,
     /// Description of the skew, if this node's clock disagrees with the majority.
@@ -122,6 +123,11 @@ impl Pulse {
     /// Returns the milliseconds since a leader was last reachable, or `None` if one is reachable now.
     pub(crate) fn leaderless_ms(&self) -> Option<u64> {
         ms_since(&self.leaderless_since)
+    }
+
+    pub(super) async fn until_leaderless(&self) {
+        // The sender lives as long as `self`.
+        let _ = self.leaderless_since.subscribe().wait_for(Option::is_some).await;
     }
 
     /// Records a Raft call from member `id`. A leader sends them all the time.
@@ -161,13 +167,14 @@ impl Pulse {
 }
 
 /// Sets `since` when `is_so` becomes true, and clears it when `is_so` is false.
-fn note_since(since: &Mutex<Option<Instant>>, is_so: bool) {
-    let mut since = since.lock();
-    *since = is_so.then(|| since.unwrap_or_else(Instant::now));
+fn note_since(since: &watch::Sender<Option<Instant>>, is_so: bool) {
+    if since.borrow().is_some() != is_so {
+        since.send_replace(is_so.then(Instant::now));
+    }
 }
 
-fn ms_since(since: &Mutex<Option<Instant>>) -> Option<u64> {
-    let since = *since.lock();
+fn ms_since(since: &watch::Sender<Option<Instant>>) -> Option<u64> {
+    let since = *since.borrow();
     since.map(|at| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX))
 }
 

@@ -291,6 +291,11 @@ impl Realm {
         Ok(self.core.cluster.leader_in_reach(&self.standing()?))
     }
 
+    /// Waits until no leader is reachable, which the node checks every second.
+    pub async fn until_leaderless(&self) {
+        self.core.cluster.pulse.until_leaderless().await;
+    }
+
     /// Returns the error message if another member is rejecting this node.
     pub fn refusal(&self) -> Option<String> {
         self.core.cluster.pulse.refusal()

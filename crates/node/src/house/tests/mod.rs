@@ -117,13 +117,27 @@ fn machine_counts_as_agreeing_only_after_its_history_is_verified() {
 #[test]
 fn machine_that_has_not_answered_yet_is_not_called_well() {
     let mut facts = well(3);
-    facts.members[2].shown.live = Some(MemberNow { is: "voter".into(), ..MemberNow::default() });
+    let unheard =
+        MemberNow { is: "voter".into(), behind: Some(facts.index), ..MemberNow::default() };
+    facts.members[2].shown.live = Some(unheard);
     facts.reports.remove(&3);
     let house = House::of(&facts);
     let attic = &house.machines[2];
     assert_eq!((attic.state, attic.says.as_str()), (State::CatchingUp, "has not answered yet"));
     assert_eq!(house.sentence, "Nothing needs you, as far as this machine can tell.");
-    assert_eq!(house.may_fail, 0);
+    assert_eq!((house.may_fail, attic.behind), (0, None));
+}
+
+#[test]
+fn a_waiting_machine_stops_writes_only_if_no_other_one_leads() {
+    for (place, stops_writes) in [(0, true), (2, false)] {
+        let wait = |facts: &mut Facts| {
+            facts.members[place].shown.live.as_mut().unwrap().history = Comparison::Waiting;
+        };
+        let rest = &told(wait, 3)[1];
+        assert_eq!(rest.starts_with("Nothing can be written"), stops_writes, "{rest}");
+        assert!(!rest.contains("may fail"), "{rest}");
+    }
 }
 
 #[test]

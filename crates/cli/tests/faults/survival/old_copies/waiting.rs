@@ -225,7 +225,12 @@ async fn an_old_image_without_a_history_file_waits_too() {
 async fn a_copy_waits_beside_a_member_that_was_cut_off() {
     let mut cluster = Cluster::of(3).await;
     cluster.hand_over(0).await;
-    until_status_says(&cluster.machines[2], &format!("3 machines agree. {MAY_FAIL}")).await;
+    let token = cluster.machines[0].user.path("ben").display().to_string();
+    says(&cluster.machines[0], &format!("token new ben --role household --out {token}"));
+    says(&cluster.machines[0], "kv put /secret yes");
+    cluster.agree().await;
+    let as_ben = ["--token-file", &token, "--read", "local", "kv", "get", "/secret"];
+    assert_eq!(cluster.machines[2].user.says(&as_ben), "yes");
     cluster.machines[2].pause();
     take_cold_image(&mut cluster.machines[1]).await;
     says(&cluster.machines[0], "kv put /key acknowledged");
@@ -234,10 +239,13 @@ async fn a_copy_waits_beside_a_member_that_was_cut_off() {
     cluster.machines[2].resume();
     cluster.machines[1].start().await;
     until_status_says(&cluster.machines[2], PROCEED).await;
+    let refuses = || cluster.machines[2].user.run(&as_ben).err.contains("who still has access");
+    until("the member that was cut off trusts no token", async || refuses()).await;
 
     cluster.machines[0].start().await;
     until_status_says(&cluster.machines[1], &format!("3 machines agree. {MAY_FAIL}")).await;
     assert_eq!(says(&cluster.machines[1], "kv get /key"), "acknowledged");
+    assert_eq!(cluster.machines[2].user.says(&as_ben), "yes");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -160,10 +160,10 @@ export function viewing(family: Family): void {
     await family.put("/calm/a.jpg", PHOTO);
     const page = await family.phoneOf("ben", t, "#/timeline/calm/");
     await page.getByRole("heading", { name: "4 July 2019" }).waitFor();
+    // Signing in shows the home page, whose recent photos are a timeline too, and may come late.
+    const isOfFolder = (body: string) => /media.timeline/.test(body) && body.includes('"/calm/"');
     for (const text of ["first", "second"]) {
-      const checked = page.waitForResponse((it) =>
-        /media.timeline/.test(`${it.request().postData()}`),
-      );
+      const checked = page.waitForResponse((it) => isOfFolder(it.request().postData() ?? ""));
       await family.put("/calm/notes.txt", text);
       const { output } = await (await checked).json();
       assert.deepEqual([output.summary, output.tiles], [undefined, []]);

@@ -7,8 +7,9 @@ use althing_harness::{Cluster, Machine};
 use althing_protocol::{Cause, sys};
 use althing_testing::until;
 use serde_json::json;
-use std::fs;
+use std::{fs, thread};
 
+const DRAIN: &str = "action:capsule.drain.v1";
 const REMOVE: &str = "action:member.remove.v1";
 
 /// Starts two keepers storing `/photo`, and flips a bit in the first one's copy.
@@ -84,6 +85,25 @@ async fn removing_the_only_keeper_requires_accepting_data_loss() {
 
     pi.call(REMOVE, json!({"id": 2, "lose_files": true}));
     assert_eq!(realm_keys(&cluster.machines[0]), 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn simultaneous_requests_to_drain_members_all_succeed() {
+    let cluster = Cluster::of(3).await;
+    let clients: Vec<_> = cluster.machines.iter().map(|machine| machine.http()).collect();
+    clients[0].put("/photo", &noise(1, 1_000)).ok();
+    clients[0].settle().await;
+    thread::scope(|scope| {
+        for http in &clients {
+            for member in [2, 3] {
+                scope.spawn(move || http.call(DRAIN, json!({"member": member})));
+            }
+        }
+    });
+    let health = clients[0].call("query:capsule.health.v1", json!({}));
+    for place in [1, 2] {
+        assert_eq!(health["members"][place]["state"], "leaving", "{health}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -9,7 +9,7 @@ use crate::{
     store::{Placement, Store},
     wire::Question,
 };
-use althing_protocol::{Error, Result, v1};
+use althing_protocol::{Error, Kind, Result, v1};
 use althing_realm::{Freshness, View, kv, now_us};
 use futures::{FutureExt, future};
 use serde::{Deserialize, Serialize};
@@ -22,6 +22,7 @@ use std::{
 const ROSTER: &str = "/.althing/nodes/roster";
 /// A member's leaving status expires this long after the last request, so an aborted command has no lasting effect.
 const LEAVING_US: u64 = 120_000_000;
+const ATTEMPTS_MAX: usize = 8;
 
 /// Members that are temporarily excluded from receiving data.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -205,19 +206,24 @@ impl Records {
         .await
     }
 
-    pub(super) async fn change_roster(
-        self: &Arc<Self>,
-        change: impl FnOnce(&mut Roster),
-    ) -> Result<()> {
-        let (before, revision) =
-            self.inspect(Freshness::Local, |_, view| Roster::get(view)).await?;
-        let mut roster = before.clone();
-        change(&mut roster);
-        if roster == before {
-            return Ok(());
+    /// Applies `edit` to the roster, and again if another write came first. Requests and the leader's background
+    /// work both write it.
+    pub(super) async fn change_roster(self: &Arc<Self>, edit: impl Fn(&mut Roster)) -> Result<()> {
+        for _ in 0..ATTEMPTS_MAX {
+            let (before, revision) =
+                self.inspect(Freshness::Local, |_, view| Roster::get(view)).await?;
+            let mut roster = before.clone();
+            edit(&mut roster);
+            if roster == before {
+                return Ok(());
+            }
+            let change = Change::default().expect(ROSTER, Some(revision));
+            match self.commit(change.put(ROSTER, json::encode(&roster))).await {
+                Err(error) if error.kind == Kind::Conflict => {}
+                committed => return committed,
+            }
         }
-        let change = Change::default().expect(ROSTER, Some(revision));
-        self.commit(change.put(ROSTER, json::encode(&roster))).await
+        Err(Error::unavailable("the list of absent members: others are changing it too; try again"))
     }
 }
 

@@ -290,11 +290,9 @@ async function outlive(t: TestContext, victim: Member, folder: string, fail: () 
       named("photos/"),
       photos.map(([name]) => `${folder}photos/${name}`),
     );
-    // rclone repeats a put whose answer was lost.
-    assert.deepEqual(
-      [...new Set(named("papers/"))],
-      papers.map(([name]) => `${folder}papers/${name}`),
-    );
+    // rclone repeats a put whose answer was lost, and may do so after all other files.
+    const lastPuts = named("papers/").filter((key, at, keys) => keys.lastIndexOf(key) === at);
+    assert.deepEqual(lastPuts, await oldestFirst(survivor, `${folder}papers/`));
   }
 
   await phone.resolvesTo(NAME, ...survivors.map(({ address }) => address));
@@ -357,6 +355,13 @@ async function assertStored({ node, host }: Member, folder: string, wanted: File
     wanted.map(([name]) => name),
   );
   for (const [name, bytes] of wanted) assert.ok(bytes.equals(readFileSync(join(copy, name))), name);
+}
+
+/** The files below `prefix`, in the order of their last writes. */
+async function oldestFirst({ node }: Member, prefix: string): Promise<string[]> {
+  type Listing = { capsules: { path: string; revision: number }[] };
+  const { capsules } = await node.run<Listing>("file", "list", prefix);
+  return capsules.sort((a, b) => a.revision - b.revision).map(({ path }) => path);
 }
 
 async function check(page: Page): Promise<void> {

@@ -121,6 +121,48 @@ pub(super) async fn move_over_and_back(old: &Path) {
     assert_eq!(user.says(&["capsule", "get", "/results/1-desktop", "-"]), "desktop");
 }
 
+fn rehearse_switch(machine: &Machine) -> Ran {
+    machine.user.run(&["semantics", "3", "--dry-run"])
+}
+
+pub(super) async fn switch_semantics(old: &Path) {
+    let (mut cluster, mut contents) = old_realm(old, &[]).await;
+    let mut load = Load::of(writers(&cluster, old).await, THINK);
+    for place in [0, 1] {
+        exchange(&mut cluster, place, present_binary()).await;
+    }
+    for leader in [2, 0] {
+        write_under(leader, &mut cluster, &mut load).await;
+        let founder = &cluster.machines[0];
+        let reason = "voter 3 runs only semantics 2";
+        until(reason, async || rehearse_switch(founder).err.contains(reason)).await;
+        founder.refuses_switch(&["3"], "conflict", reason);
+    }
+
+    exchange(&mut cluster, 2, present_binary()).await;
+    write_under(2, &mut cluster, &mut load).await;
+    let founder = &cluster.machines[0];
+    until("the realm can switch", async || rehearse_switch(founder).code == 0).await;
+    assert_eq!(founder.user.json(&["semantics", "3"])["from"], 2);
+    contents.put_files(&cluster.machines[1], "new").await;
+
+    // A node that is downgraded by mistake must neither start nor damage its data.
+    for stop in [Machine::kill, Machine::terminate] {
+        let machine = &mut cluster.machines[1];
+        stop(machine);
+        machine.user.binary = old.to_owned();
+        let said = machine.refuses_to_start().await;
+        // After kill -9, the switch may be only in the log.
+        assert!(said.contains("format version 3") || said.contains("up to semantics 2"), "{said}");
+        exchange(&mut cluster, 1, present_binary()).await;
+        write_under(1, &mut cluster, &mut load).await;
+    }
+
+    load.stop().await.check(&mut cluster).await;
+    contents.check(&cluster.machines, &["old", "new"]);
+    assert_eq!(cluster.semantics().await, 3);
+}
+
 pub(super) async fn catch_up_by_snapshots(old: &Path) {
     let (mut cluster, mut contents) = old_realm(old, SHORT_LOG).await;
     for (leading, following, folder) in

@@ -37,6 +37,12 @@ async fn three_nodes_upgrade_and_one_downgrades_while_clients_write() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn an_upgraded_realm_switches_its_semantics_while_old_clients_write() {
+    rolling::switch_semantics(&old()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn old_and_new_nodes_catch_up_from_each_others_snapshots() {
     rolling::catch_up_by_snapshots(&old()).await;
 }

@@ -7,6 +7,7 @@
 //!
 //!   records                              versioned JSON storage for features
 //!   Transaction, access                  writes to the reserved keys, and their grants
+//!   Retries                              paces a change that lost a race
 //!   titles                               user-assigned display names
 //!   Follower                             reads the log, a page at a time
 //! ```
@@ -25,6 +26,7 @@ pub mod mounts;
 mod problem;
 pub mod records;
 mod recovery;
+mod retries;
 mod task;
 pub mod titles;
 mod transaction;
@@ -38,5 +40,6 @@ pub use feature::{Feature, Features, NamedKey, RunningNode};
 pub use follower::{Followed, Follower};
 pub use problem::{Problem, ProblemKinds, ProblemReport, Problems, ReportedProblem, Urgency};
 pub use recovery::LastRecovery;
+pub use retries::Retries;
 pub use task::{TaskError, TaskStatus, note_error, note_state};
 pub use transaction::{Concluded, RevisionCheck, Transaction, Unsigned};

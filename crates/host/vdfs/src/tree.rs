@@ -10,21 +10,16 @@ use crate::{
     words::Papers,
 };
 use althing_capsules::{Capsules, Change, FilePath, mount, need, path};
+use althing_context::Retries;
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, kv};
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
-    time::Duration,
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
 };
 use tokio::sync::Mutex;
 use uuid::Uuid;
-
-/// Maximum retries of a change that loses a race with another writer.
-const RACES_MAX: u64 = 32;
 
 /// A realm's tree entries. Create one per node, since it caches ids, names and embeddings in memory.
 pub struct Tree {
@@ -127,18 +122,16 @@ impl Tree {
         context: &Context,
         prepare: impl Fn() -> F,
     ) -> Result<(u64, T)> {
-        let mut races = 0;
+        let mut retries = Retries::default();
         loop {
             let (change, made) = prepare().await?;
             if change.is_empty() {
                 return Ok((0, made));
             }
             match self.capsules.commit(context, change).await {
-                Err(error) if error.kind == Kind::Conflict && races < RACES_MAX => races += 1,
+                Err(error) if error.kind == Kind::Conflict && retries.wait().await => {}
                 committed => return Ok((committed?, made)),
             }
-            // Add jitter, or the writers would collide again.
-            tokio::time::sleep(Duration::from_millis(rand::random_range(0..10 * races))).await;
         }
     }
 }

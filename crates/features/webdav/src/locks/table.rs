@@ -2,16 +2,15 @@
 
 use super::lock::Lock;
 use althing_capsules::{Capsules, Change, json::encode};
+use althing_context::Retries;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, kv};
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 /// Each lock is at this prefix, followed by a random name that reveals neither its path nor its token.
 const LOCKS: &str = "/.althing/nodes/dav-locks/";
 /// Rewritten with every change, so that of two members that decide on the same table, only one succeeds.
 const HEAD: &str = "/.althing/nodes/dav-locks";
-/// Maximum attempts of a change that loses a race.
-const RACES_MAX: u64 = 32;
 /// Maximum released locks, and maximum expired ones, that one transaction deletes.
 pub(super) const DELETED_MAX: usize = 32;
 
@@ -66,7 +65,8 @@ impl Table {
         capsules: &Arc<Capsules>,
         decide: impl Fn(&Self) -> Result<Edit> + Send + Sync,
     ) -> Result<Edit> {
-        for races in 1..=RACES_MAX {
+        let mut retries = Retries::default();
+        loop {
             let table = Self::read(capsules, Freshness::Linearizable).await?;
             let edit = decide(&table)?;
             let change = match &edit {
@@ -77,13 +77,12 @@ impl Table {
             let change = change.and(deletion(table.expired.iter()));
             let change = change.expect(HEAD, Some(table.revision)).put(HEAD, Vec::new());
             match capsules.commit_as_node(change).await {
-                Err(error) if error.kind == Kind::Conflict => {}
+                Err(error) if error.kind == Kind::Conflict => {
+                    retries.wait_or_give_up("locks").await?;
+                }
                 committed => return committed.map(|()| edit),
             }
-            // Add jitter, or the writers would collide again.
-            tokio::time::sleep(Duration::from_millis(rand::random_range(0..10 * races))).await;
         }
-        Err(Error::unavailable("locks: other clients keep changing them; try again"))
     }
 }
 

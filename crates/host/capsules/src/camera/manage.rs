@@ -6,6 +6,7 @@ use super::{
     sealed,
 };
 use crate::{Capsules, FilePath, FolderPath, limits::CAMERA_FOLDERS_MAX, mount, path};
+use althing_context::Retries;
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result, limits::TXN_OPS_MAX};
 use althing_realm::{
@@ -15,9 +16,6 @@ use althing_realm::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, sync::Arc};
-
-/// How often an edit of the list is tried while others edit it too.
-const ATTEMPTS_MAX: usize = 8;
 
 /// A folder that remembers what it has received.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -113,7 +111,8 @@ impl Capsules {
         edit: impl FnOnce(&Memory<'_>, &mut Vec<Camera>) -> Result<T> + Clone + Send + 'static,
     ) -> Result<T> {
         self.provide_keys().await?;
-        for _ in 0..ATTEMPTS_MAX {
+        let mut retries = Retries::default();
+        loop {
             let edit = edit.clone();
             let edited = self.recall(Freshness::Linearizable, move |memory| {
                 let mut cameras = Cameras::read(memory.view, &memory.keys)?;
@@ -122,11 +121,12 @@ impl Capsules {
             });
             let (change, output) = edited.await?;
             match self.commit_as_node(change).await {
-                Err(error) if error.kind == Kind::Conflict => {}
+                Err(error) if error.kind == Kind::Conflict => {
+                    retries.wait_or_give_up("camera folders").await?;
+                }
                 committed => return committed.map(|()| output),
             }
         }
-        Err(Error::unavailable("camera folders: others are changing them too; try again"))
     }
 
     pub(super) async fn delete_records(self: &Arc<Self>, prefix: &str) -> Result<()> {

@@ -9,6 +9,7 @@ use crate::{
     store::{Placement, Store},
     wire::Question,
 };
+use althing_context::Retries;
 use althing_protocol::{Error, Kind, Result, v1};
 use althing_realm::{Freshness, View, kv, now_us};
 use futures::{FutureExt, future};
@@ -22,7 +23,6 @@ use std::{
 const ROSTER: &str = "/.althing/nodes/roster";
 /// A member's leaving status expires this long after the last request, so an aborted command has no lasting effect.
 const LEAVING_US: u64 = 120_000_000;
-const ATTEMPTS_MAX: usize = 8;
 
 /// Members that are temporarily excluded from receiving data.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -209,7 +209,8 @@ impl Records {
     /// Applies `edit` to the roster, and again if another write came first. Requests and the leader's background
     /// work both write it.
     pub(super) async fn change_roster(self: &Arc<Self>, edit: impl Fn(&mut Roster)) -> Result<()> {
-        for _ in 0..ATTEMPTS_MAX {
+        let mut retries = Retries::default();
+        loop {
             let (before, revision) =
                 self.inspect(Freshness::Local, |_, view| Roster::get(view)).await?;
             let mut roster = before.clone();
@@ -219,11 +220,12 @@ impl Records {
             }
             let change = Change::default().expect(ROSTER, Some(revision));
             match self.commit(change.put(ROSTER, json::encode(&roster))).await {
-                Err(error) if error.kind == Kind::Conflict => {}
+                Err(error) if error.kind == Kind::Conflict => {
+                    retries.wait_or_give_up("the list of absent members").await?;
+                }
                 committed => return committed,
             }
         }
-        Err(Error::unavailable("the list of absent members: others are changing it too; try again"))
     }
 }
 

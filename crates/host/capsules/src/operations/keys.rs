@@ -2,6 +2,7 @@
 
 use super::{of_owner, with};
 use crate::{Capsules, Concluded, access::write_need, api, keys::Secret, path::RESERVED};
+use althing_context::Retries;
 use althing_operations::{Context, Nothing, Operation};
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
@@ -9,9 +10,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
-
-/// The nodes rewrite the keys too, after a restore, a join or a removal, which is just when people rotate them.
-const ATTEMPTS_MAX: u32 = 4;
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
@@ -64,16 +62,16 @@ async fn replace_keys(
     imported: Vec<Secret>,
     client_signs: bool,
 ) -> Result<Option<Concluded>> {
-    let mut attempts = 0;
+    // The nodes rewrite the keys too, after a restore, a join or a removal, which is just when people rotate them.
+    let mut retries = Retries::default();
     loop {
-        attempts += 1;
         let imported = imported.clone();
         let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, imported);
         let Some(change) = capsules.inspect(Freshness::Linearizable, rotate).await? else {
             return Ok(None);
         };
         match capsules.conclude(context, change, client_signs).await {
-            Err(error) if error.kind == Kind::Conflict && attempts < ATTEMPTS_MAX => {}
+            Err(error) if error.kind == Kind::Conflict && retries.wait().await => {}
             concluded => return concluded.map(Some),
         }
     }

@@ -5,7 +5,8 @@ use super::{
     links::{State, is_named},
 };
 use crate::{Capsules, Change, json, path::KEYS};
-use althing_protocol::{Error, Kind, PublicKey, Result};
+use althing_context::Retries;
+use althing_protocol::{Kind, PublicKey, Result};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
 use std::{
@@ -18,8 +19,6 @@ pub const RECORDS: &str = "/.althing/nodes/links/";
 /// Rewritten with every record, so that one revision validates the cache and guards all of them.
 const HEAD: &str = "/.althing/nodes/links";
 const VERSION: u32 = 1;
-/// Maximum retries of a write that loses a race with another node.
-const RACES_MAX: usize = 32;
 /// Maximum records of ended links that one write deletes.
 const SWEPT_MAX: usize = 32;
 
@@ -123,7 +122,8 @@ impl Capsules {
     ) -> Result<()> {
         let decide = Arc::new(decide);
         let _one_at_a_time = self.links.editing.lock().await;
-        for _ in 0..RACES_MAX {
+        let mut retries = Retries::default();
+        loop {
             let decide = Arc::clone(&decide);
             let decided = self.inspect(Freshness::Linearizable, move |this, view| {
                 let state = State::of(this, view)?;
@@ -139,11 +139,12 @@ impl Capsules {
                 }
             };
             match self.commit_as_node(sweep.and(change)).await {
-                Err(error) if error.kind == Kind::Conflict => {}
+                Err(error) if error.kind == Kind::Conflict => {
+                    retries.wait_or_give_up("shared links").await?;
+                }
                 committed => return committed,
             }
         }
-        Err(Error::unavailable("shared links: other nodes keep changing them; try again"))
     }
 }
 

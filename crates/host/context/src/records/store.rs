@@ -1,15 +1,13 @@
 //! Reads, changes and watches the records that the node itself writes.
 
 use super::{Entry, Record, Unreadable, encode};
-use crate::{NodeContext, words::quoted};
+use crate::{NodeContext, Retries, words::quoted};
 use althing_protocol::{Error, Kind, Result, sys, v1};
 use althing_realm::{Freshness, blocking, kv};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::sleep};
 
-/// Maximum attempts at an update that conflicts with other nodes' writes.
-const ATTEMPTS_MAX: usize = 8;
 /// Limits how often [`Changes`] scans the records of a busy realm.
 const SCAN_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -102,7 +100,8 @@ impl<T: Record + Clone> Records<T> {
         plan: &mut (dyn FnMut(Option<T>) -> Option<T> + Send),
     ) -> Result<Option<T>> {
         let _changing = self.changing.lock().await;
-        for _ in 0..ATTEMPTS_MAX {
+        let mut retries = Retries::default();
+        loop {
             let snapshot = self.snapshot(Freshness::Linearizable).await?;
             let entry = snapshot.entries.get(name).map(Arc::as_ref);
             let old = entry.and_then(|entry| self.current(name, entry).ok());
@@ -116,6 +115,7 @@ impl<T: Record + Clone> Records<T> {
                 return Ok(new);
             };
             if error.kind == Kind::Conflict {
+                retries.wait_or_give_up(format!("{} {name}", T::NOUN)).await?;
                 continue;
             }
             // Only node-maintained state may fall back to memory. A user's change must fail rather than appear saved.
@@ -129,8 +129,6 @@ impl<T: Record + Clone> Records<T> {
             }
             return Err(error);
         }
-        let noun = T::NOUN;
-        Err(Error::unavailable(format!("{noun} {name}: another node keeps changing it; try again")))
     }
 
     /// Replaces `old` with `new`. Returns false, and stores nothing, if somebody has changed the record in the meantime.

@@ -115,7 +115,7 @@ impl AtRest {
 
     /// Returns the forks recorded when the node last ran.
     pub fn forks(&self) -> Result<Vec<Fork>> {
-        Ok(cluster::History::open(&self.dir)?.forks())
+        Ok(cluster::History::open(&self.dir, None)?.forks())
     }
 
     /// The current members.

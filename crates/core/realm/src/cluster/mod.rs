@@ -187,7 +187,8 @@ impl Cluster {
         lines.set_own(Recovery::of(&store.view()).map_err(internal)?);
         let links = Links::new(realm, directory, Outbox::open(&options.dir)?);
         let identity = options.identity.clone();
-        let history = History::open(&options.dir)?;
+        let last_entry_us = Some(store.view().applied().timestamp_us).filter(|us| *us > 0);
+        let history = History::open(&options.dir, last_entry_us)?;
         let alternatives = Alternatives::load(store)?;
         Ok(Self { me, identity, links, alternatives, history, lines, ..Self::default() })
     }

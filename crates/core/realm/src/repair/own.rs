@@ -29,7 +29,7 @@ impl Own {
     /// Inspects the realm directory `dir` of the node identified by `key`.
     pub(super) fn inspect(dir: &Path, key: &PublicKey) -> Result<Self> {
         let realm = identity::read(dir)?;
-        if let Some(shared) = cluster::History::open(dir)?.forked_after() {
+        if let Some(shared) = cluster::History::open(dir, None)?.forked_after() {
             return Err(Error::conflict(format!(
                 "this node and another member have different writes after entry {shared}, and a repair would discard \
                  those of this node; see `althing salvage --help`"

@@ -222,6 +222,34 @@ async fn an_old_image_without_a_history_file_waits_too() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_old_image_without_a_history_file_waits_although_its_files_are_new() {
+    let (mut cluster, clocks) = three_with_clocks().await;
+    cluster.agree().await;
+    cluster.machines[2].terminate();
+    take_cold_image(&mut cluster.machines[1]).await;
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    cut_power(&mut cluster.machines);
+
+    // A month later, `cp -r` puts back what an older release left.
+    clocks.iter().for_each(|clock| clock.shift(30 * DAY_S));
+    put_image_back(&cluster.machines[1]);
+    let next_month = SystemTime::now() + Duration::from_hours(30 * 24);
+    for machine in &mut cluster.machines[1..] {
+        let log = machine.data().join("realm/log");
+        fs::remove_file(log.join("history")).unwrap();
+        fs::File::open(log.join("durable")).unwrap().set_modified(next_month).unwrap();
+        machine.start().await;
+    }
+    let said = until_status_says(&cluster.machines[1], PROCEED).await;
+    assert!(said.contains("more than a day old"), "{said}");
+
+    cluster.machines[0].start().await;
+    let copy = &cluster.machines[1].user;
+    until("the write is back", async || copy.run(&["kv", "get", "/key"]).out == "acknowledged")
+        .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_copy_waits_beside_a_member_that_was_cut_off() {
     let mut cluster = Cluster::of(3).await;
     cluster.hand_over(0).await;

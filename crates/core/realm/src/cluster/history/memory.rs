@@ -77,7 +77,7 @@ pub(super) struct MemoryFile {
 
 impl MemoryFile {
     /// Loads the history file. If it is missing or corrupt, peers treat this node as rolled back, which is safe.
-    pub(super) fn open(realm_dir: &Path) -> Result<Self> {
+    pub(super) fn open(realm_dir: &Path, last_entry_us: Option<u64>) -> Result<Self> {
         let log_dir = realm_dir.join("log");
         let path = log_dir.join("history");
         let found = read(&path, |path| Ok((fs::read(path)?, fs::metadata(path)?)))?;
@@ -90,7 +90,7 @@ impl MemoryFile {
             Some((_, file)) if stamp != Stamp::default() => stamp.doubt(Stamp::of(&file, now_us())),
             // Every release rewrites this file after each flush of its log.
             _ => read(&log_dir.join("durable"), |path| fs::metadata(path)?.modified())?
-                .and_then(Doubt::without_stamp),
+                .and_then(|file_time| Doubt::without_stamp(file_time, last_entry_us)),
         };
         let current = Memory { doubt: doubt.map(i32::from).or(saved.doubt), ..saved.clone() };
         Ok(Self { path, current: current.into(), saved: saved.into(), ..Self::default() })
@@ -174,7 +174,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let [first, moved, copied] = ["first", "moved", "copied"].map(|it| dir.path().join(it));
         let start = |realm_dir: &Path| {
-            let file = MemoryFile::open(realm_dir).unwrap();
+            let file = MemoryFile::open(realm_dir, None).unwrap();
             file.commit(|memory| memory.past.begin_run(7, 40)).unwrap();
             file.get().doubt
         };
@@ -195,14 +195,20 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let log = dir.path().join("log");
         fs::create_dir(&log).unwrap();
-        let doubt = || MemoryFile::open(dir.path()).unwrap().get().doubt;
-        assert_eq!(doubt(), None, "a new node has no log yet");
+        let doubt = |entry_hours: u64| {
+            let last_entry_us = now_us() - entry_hours * 3_600_000_000;
+            MemoryFile::open(dir.path(), Some(last_entry_us)).unwrap().get().doubt
+        };
+        assert_eq!(doubt(25), None, "a new node has no log yet");
+        let long_off = Some(Doubt::LongOff.into());
         let durable = fs::File::create(log.join("durable")).unwrap();
         for history in [None, Some("damaged")] {
             history.inspect(|bytes| fs::write(log.join("history"), bytes).unwrap());
-            for (hours, expected) in [(23, None), (25, Some(Doubt::LongOff.into()))] {
+            for (hours, entry_hours, expected) in
+                [(23, 23, None), (25, 0, long_off), (0, 25, long_off)]
+            {
                 durable.set_modified(SystemTime::now() - Duration::from_hours(hours)).unwrap();
-                assert_eq!(doubt(), expected, "{history:?}, {hours} h");
+                assert_eq!(doubt(entry_hours), expected, "{history:?}, {hours} h, {entry_hours} h");
             }
         }
     }
@@ -210,7 +216,7 @@ mod tests {
     #[test]
     fn restart_is_not_reported_unless_persisted() {
         let without_log = tempfile::tempdir().unwrap();
-        let file = MemoryFile::open(without_log.path()).unwrap();
+        let file = MemoryFile::open(without_log.path(), None).unwrap();
         assert!(file.commit(|memory| memory.past.begin_run(7, 40)).is_err());
         assert_eq!(*file.get(), Memory::default());
     }

@@ -156,11 +156,12 @@ struct Compared {
 }
 
 impl History {
-    pub(crate) fn open(realm_dir: &Path) -> Result<Self> {
+    /// `last_entry_us` is the time of the last applied entry. It only affects whether a starting node waits.
+    pub(crate) fn open(realm_dir: &Path, last_entry_us: Option<u64>) -> Result<Self> {
         let hour = AtomicU64::new(now_us() / HOUR_US);
         let has_replaced_writes = ReplacedWrites::of(realm_dir).exist().into();
         Ok(Self {
-            memory: MemoryFile::open(realm_dir)?,
+            memory: MemoryFile::open(realm_dir, last_entry_us)?,
             hour,
             has_replaced_writes,
             ..Self::default()

@@ -19,9 +19,11 @@ pub(crate) enum Doubt {
 }
 
 impl Doubt {
-    /// Judges a node that has no stamp, such as one of an older release, by the last write to its log.
-    pub(super) fn without_stamp(last_write: SystemTime) -> Option<Self> {
-        let age = last_write.elapsed().ok()?;
+    /// Judges a node that has no stamp, such as one of an older release, by the last write to its log. Copying may
+    /// renew the file's time, and the entry's time may come from a wrong clock, so the older of the two counts.
+    pub(super) fn without_stamp(file_time: SystemTime, last_entry_us: Option<u64>) -> Option<Self> {
+        let entry_time = last_entry_us.map(|us| UNIX_EPOCH + Duration::from_micros(us));
+        let age = entry_time.map_or(file_time, |it| it.min(file_time)).elapsed().ok()?;
         (age > Duration::from_micros(AGE_US_MAX)).then_some(Self::LongOff)
     }
 }

@@ -261,6 +261,7 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
     let is_away = member.live.as_ref().is_some_and(|live| live.silent_ms.is_some());
     let effects = lasting_effects(&remote, id).await?.unwrap_or_default();
     let warning = warning(&effects, is_away);
+    let described = described(member, Names::of(&remote).await.find(&member.key), is_away);
     if args.dry_run {
         let mut document = json!(member);
         document["dry_run"] = true.into();
@@ -268,7 +269,7 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
         document["effects"] = json!(effects);
         return context.out.show(&document, || {
             let pairs = [
-                ("would remove", named(member)),
+                ("would remove", described.clone()),
                 ("key", member.key.clone()),
                 ("then", consequence(voters)),
             ];
@@ -287,7 +288,7 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
         remove(false).await
     } else {
         let then = consequence(voters);
-        confirm(args.yes, &format!("{warning}Remove {}? Then {then}.", named(member)))?;
+        confirm(args.yes, &format!("{warning}Remove {described}? Then {then}."))?;
         if args.yes {
             // No prompt was shown, so print the effects here. Skip files, which the node handles.
             let is_shown =
@@ -361,9 +362,12 @@ fn voters_without(members: &[MemberShown], id: u64) -> usize {
     members.iter().filter(|member| member.role == voter && member.id != id).count()
 }
 
-fn named(member: &MemberShown) -> String {
+/// Says enough about a member that a mistyped number stands out.
+fn described(member: &MemberShown, name: Option<String>, is_away: bool) -> String {
+    let name = or_blank(name.map(|name| format!(" ({})", printable(&name))));
     let place = or_blank(member.address.as_ref().map(|address| format!(" at {address}")));
-    format!("member {}, a {}{place}", member.id, member.role)
+    let state = if is_away { ", which is offline" } else { "" };
+    format!("member {}{name}, a {}{place}{state}", member.id, member.role)
 }
 
 /// Describes the write quorum for this many voters.
@@ -404,6 +408,14 @@ pub(super) mod tests {
         assert_eq!(then(&members(), 2), "3 voters are left, and writes need 2 of them");
         assert_eq!(then(&members()[..3], 1), "one voter is left, and writes need it");
         assert!(then(&members()[..2], 1).contains("will refuse"));
+    }
+
+    #[test]
+    fn removal_names_the_machine_and_says_if_it_is_offline() {
+        let voter = member(3, "voter");
+        assert_eq!(described(&voter, None, false), "member 3, a voter");
+        let away = described(&voter, Some("nas".into()), true);
+        assert_eq!(away, "member 3 (nas), a voter, which is offline");
     }
 
     #[test]

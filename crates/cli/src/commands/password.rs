@@ -11,7 +11,7 @@ const ONLY_HERE: &str =
     "this address works only on the node's machine; `althing address` says how to let others in";
 const ONLY_UPLOADS: &str = "this password is for uploads, and sees only this phone's photos; to get photos \
     back, use the page, or a password made without --camera under another device name";
-const NOT_FOR_BACKUPS: &str = "this password can change and delete your files, so give a phone's \
+const NOT_FOR_BACKUPS: &str = "this password can change and delete the same files as you, so give a phone's \
     backup app one that is made with --camera";
 
 /// Give a desktop or a phone its own WebDAV password

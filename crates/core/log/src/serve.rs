@@ -161,7 +161,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             return Ok(());
         }
         Err(Error::conflict(format!(
-            "node {} cannot stand for election right now; choose another node",
+            "node {} cannot stand for election right now",
             self.config.node
         )))
     }

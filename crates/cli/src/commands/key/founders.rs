@@ -44,7 +44,7 @@ impl Founders {
             None => "first run: althing key recovery",
         };
         Err(Error::conflict(format!(
-            "key {name}: is the only key in your keystore that may grant, and no recovery key may either; \
+            "key {name}: may grant, but no other key in your keystore may, nor a recovery key; \
              without it you could be locked out of the realm; {remedy}"
         )))
     }

@@ -6,6 +6,7 @@ use crate::callers::{Callers, LOCAL, revoked};
 use crate::catalog;
 use crate::catching_up::CatchingUp;
 use crate::config::Settings;
+use crate::current_grants;
 use crate::doctor;
 use crate::features::NodeFeatures;
 use crate::house;
@@ -183,6 +184,7 @@ impl Host {
                 _ => (self.admission.requests.take()?, false),
             };
             self.rate(caller, &caller.key, 1)?;
+            current_grants::reach_for(operation.descriptor(), &context).await?;
             let mut listed = None;
             if let Some(among) = spelling::scope(name, &mut input) {
                 let capsules = &self.features.capsules;

@@ -20,6 +20,7 @@ mod callers;
 mod catalog;
 mod catching_up;
 mod config;
+mod current_grants;
 mod data_dir;
 mod doctor;
 mod features;

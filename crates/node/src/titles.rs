@@ -110,8 +110,10 @@ fn required_grant(
 }
 
 async fn list(store: Arc<TitleStore>, context: Context, _: Nothing) -> Result<Titles> {
-    let check = ReadCheck::of(&store.node.realm, &context, althing_readings::need(""))?;
+    let realm = Arc::clone(&store.node.realm);
+    let freshness = context.read;
     let read = move |view: &View| {
+        let check = ReadCheck::of(&realm, &context, althing_readings::need(""))?;
         let mut series = TitleKind::Series.list(view)?;
         series.retain(|id, _| check.present(althing_readings::need(id).path).is_some());
         let mut rooms = rooms::list(view)?;
@@ -119,7 +121,7 @@ async fn list(store: Arc<TitleStore>, context: Context, _: Nothing) -> Result<Ti
         let automations = TitleKind::Automation.list(view)?;
         Ok(Titles { series, automations, people: TitleKind::Person.list(view)?, rooms })
     };
-    store.node.read(context.read, read).await
+    store.node.read(freshness, read).await
 }
 
 async fn set_room(store: Arc<TitleStore>, _: Context, input: RoomInput) -> Result<Nothing> {

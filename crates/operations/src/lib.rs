@@ -5,8 +5,9 @@
 //! [`Operation::render`], are pure, so a client with its own key can run them and sign the instructions itself. A
 //! *local action* changes only the node that runs it.
 //!
-//! Grants: queries and local actions are checked here, through [`Authority::allow`], before they run. The instructions
-//! of replicated actions are checked at the realm's intake and again when applied; the second check is authoritative.
+//! Grants: queries and local actions are checked here, through [`Authority::allow`], before they run, and queries
+//! again before they answer. The instructions of replicated actions are checked at the realm's intake and again when
+//! applied; the second check is authoritative.
 
 /// Converts between a JSON enum and its counterpart in the log: both ways, or one way with `=>`.
 macro_rules! same_variants {
@@ -38,6 +39,7 @@ mod op;
 mod operation;
 pub mod presets;
 mod rate;
+mod recheck;
 mod registry;
 mod requirement;
 pub mod session;

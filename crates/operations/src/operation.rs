@@ -3,6 +3,7 @@
 use crate::{
     Context, Descriptor, GrantTemplate, Op, OperationKind, RequiredGrant, Requirement,
     descriptor::{input_schema, output_schema},
+    recheck::rechecked,
 };
 use althing_protocol::{Error, Kind, Result, limits, v1};
 use futures::future::BoxFuture;
@@ -211,7 +212,10 @@ impl Operation {
     /// Invalid input, a missing grant, or the operation's own errors.
     pub async fn run(&self, context: Context, input: Value) -> Result<Value> {
         if let Body::Direct(run, _) = &self.body {
-            return run(context, input).await;
+            return match self.descriptor.kind {
+                OperationKind::Query => rechecked(context, |context| run(context, input)).await,
+                OperationKind::Action => run(context, input).await,
+            };
         }
         let instructions = self.plan(input)?;
         let count = instructions.len();

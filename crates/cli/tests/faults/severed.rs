@@ -4,10 +4,12 @@ use crate::{
     load::{Load, brisk},
     lots::{Lots, rounds},
 };
+use althing_client::{Client, Endpoint, Token};
 use althing_harness::{Cluster, Network};
 use althing_operations::Freshness;
 use althing_protocol::{Kind, Result};
 use althing_testing::until;
+use futures::future::join_all;
 use serde_json::{Value, json};
 
 const WRITES: u64 = 40;
@@ -103,4 +105,54 @@ async fn nothing_commits_until_quorum_is_restored() {
     network.mend();
     load.more(WRITES).await;
     load.stop().await.check(&mut cluster).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn requests_that_wait_for_a_partition_to_end_obey_a_revocation() {
+    let network = Network::of(3);
+    let mut cluster = Cluster::on(network.machines()).await;
+    cluster.hand_over(0).await;
+    let new = ["token", "new", "lodger", "--grant", "sys/get|list|put"];
+    let issued = cluster.machines[0].user.json(&new);
+    cluster.agree().await;
+    let token = Token::new(issued["token"].as_str().unwrap());
+    let endpoint = Endpoint::new(&format!("{}:3000", cluster.machines[2].address), token);
+    let lodger = Client::connect_with(&endpoint, None, brisk()).await.unwrap();
+
+    network.cut(2);
+    let owner = &cluster.machines[0].user;
+    owner.says(&["token", "revoke", "lodger"]);
+    let index = owner.json(&["kv", "put", "/wifi", "new password"])["modify"].as_u64().unwrap();
+    let requests = [
+        ("query:kv.get.v1", json!({"key": "/wifi"}), Freshness::Linearizable),
+        ("query:kv.get.v1", json!({"key": "/wifi"}), Freshness::AtLeast(index)),
+        ("query:kv.get.v1", json!({"key": "/missing"}), Freshness::AtLeast(index)),
+        ("query:kv.list.v1", json!({"prefix": "/"}), Freshness::AtLeast(index)),
+        // The node signs this write itself, so the log cannot refuse it.
+        (
+            "action:title.set_room.v1",
+            json!({"id": "mqtt-in/plug", "room": "Attic"}),
+            Freshness::Local,
+        ),
+    ];
+    let answers = join_all(requests.iter().map(async |(operation, input, read)| {
+        let mut answer = None;
+        until("the node answers", async || {
+            let called = lodger.call(operation, input.clone(), *read).await;
+            answer = Some(called).filter(|it| !matches!(it, Err(e) if e.kind == Kind::Unavailable));
+            answer.is_some()
+        })
+        .await;
+        answer.unwrap()
+    }));
+    let mend = async {
+        // By the time that the node gives up on this read, the others are waiting too.
+        assert_eq!(state(&cluster, 2).await.unwrap_err().kind, Kind::Unavailable);
+        network.mend();
+    };
+    let (answers, ()) = tokio::join!(answers, mend);
+    let not_denied =
+        |(_, answer): &(_, Result<_>)| !matches!(answer, Err(e) if e.kind == Kind::Denied);
+    let served = Vec::from_iter(requests.iter().zip(answers).filter(not_denied));
+    assert!(served.is_empty(), "{served:#?}");
 }

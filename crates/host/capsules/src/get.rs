@@ -227,9 +227,12 @@ impl Capsules {
     /// `denied`; `not-found`; or if the realm keys are unavailable on this node.
     pub async fn open(self: &Arc<Self>, context: &Context, path: &str, raw: bool) -> Result<Found> {
         let path = FilePath::parse(path)?;
-        context.allow(&need("get", &path)).await?;
+        let get = need("get", &path);
+        context.allow(&get).await?;
         let caller = context.clone();
         let looked = self.inspect(context.read, move |this, view| {
+            // The wait for this view may have brought a revocation.
+            caller.authority.allow(&caller.caller, &get)?;
             if this.is_withheld(&caller, view, &path)? {
                 return Err(Error::not_found(format!(
                     "file {path}: a link shows no previews or deleted files, and no sidecar without its photo; ask \

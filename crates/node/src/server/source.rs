@@ -42,6 +42,8 @@ pub(super) async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Reply
     host.allow_log(&caller)?;
     let read = asked.read.map_or(Ok(Freshness::Local), |read| read.parse())?;
     host.realm.view(read).await?;
+    // The wait may have brought a revocation.
+    host.allow_log(&caller)?;
     let head = match asked.at {
         None => host.realm.head(),
         Some(index) => {

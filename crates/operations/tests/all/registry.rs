@@ -21,11 +21,16 @@ struct FakeAuthority {
     granted: Option<Freshness>,
     reached: Mutex<Option<Freshness>>,
     outcomes: Vec<v1::Outcome>,
+    /// Whether the grant ends as soon as the operation runs.
+    is_revoked_meanwhile: bool,
 }
 
 impl Authority for FakeAuthority {
     fn allow(&self, _: &Caller, need: &RequiredGrant) -> Result<()> {
         self.asked.lock().unwrap().push(need.clone());
+        if self.is_revoked_meanwhile && *self.ran.lock().unwrap() > 0 {
+            return Err(Error::denied("revoked"));
+        }
         let is_granted = self.granted.is_some() && self.granted == *self.reached.lock().unwrap();
         self.refusal.clone().filter(|_| !is_granted).map_or(Ok(()), Err)
     }
@@ -158,6 +163,15 @@ fn the_grant_is_checked_before_anything_runs() {
     let door = Arc::default();
     let answer = run(&door, get(name, &door), name, json!({"key": "/a"}));
     assert_eq!(answer, Ok(json!({"length": 2})));
+    assert_eq!(*door.ran.lock().unwrap(), 1);
+}
+
+#[test]
+fn a_query_withholds_its_answer_if_the_grant_ends_while_it_runs() {
+    let door = Arc::new(FakeAuthority { is_revoked_meanwhile: true, ..FakeAuthority::default() });
+    let name = "query:kv.get.v1";
+    let answer = run(&door, get(name, &door), name, json!({"key": "/a"}));
+    assert_eq!(answer, Err(Error::denied("revoked")));
     assert_eq!(*door.ran.lock().unwrap(), 1);
 }
 

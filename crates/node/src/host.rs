@@ -30,7 +30,7 @@ use althing_extensions::{api::EVENTS_SUBSCRIBE, extension_of};
 use althing_operations::{
     Authority, Caller, Context, Freshness, Operation, Registry, RequiredGrant, api::MEMBER_REMOVE,
 };
-use althing_protocol::{AccessToken, Batch, Error, PublicKey, Result, SYS, v1, verify};
+use althing_protocol::{AccessToken, Batch, Error, Kind, PublicKey, Result, SYS, v1, verify};
 use althing_realm::{Realm, access::ReadCheck};
 use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
@@ -165,7 +165,17 @@ impl Host {
         read: Freshness,
     ) -> Result<Value> {
         let authority = Arc::clone(self) as Arc<dyn Authority>;
-        self.run(Context { caller, read, authority }, operation, input).await
+        let context = Context { caller: caller.clone(), read, authority };
+        let output = self.run(context, operation, input).await;
+        // A token that was revoked meanwhile would get an empty answer, or the advice to grant it something.
+        let may_mislead = match &output {
+            Ok(_) => operation.starts_with("query:"),
+            Err(error) => error.kind == Kind::Denied,
+        };
+        if may_mislead && !self.knows(&caller) {
+            return Err(self.reword_for(&caller, revoked(&caller.name)));
+        }
+        output
     }
 
     /// Every call from a client or an extension goes through here.

@@ -5,12 +5,13 @@ use crate::{
     lots::{Lots, rounds},
 };
 use althing_client::{Client, Endpoint, Token};
-use althing_harness::{Cluster, Network};
+use althing_harness::{Cluster, HTTP_PORT, Network};
 use althing_operations::Freshness;
 use althing_protocol::{Kind, Result};
 use althing_testing::until;
 use futures::future::join_all;
 use serde_json::{Value, json};
+use std::process::Command;
 
 const WRITES: u64 = 40;
 
@@ -107,6 +108,12 @@ async fn nothing_commits_until_quorum_is_restored() {
     load.stop().await.check(&mut cluster).await;
 }
 
+async fn mend_while_requests_wait(network: &Network, cluster: &Cluster) {
+    // By the time that the third node gives up on this read, the other requests are waiting too.
+    assert_eq!(state(cluster, 2).await.unwrap_err().kind, Kind::Unavailable);
+    network.mend();
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_that_wait_for_a_partition_to_end_obey_a_revocation() {
     let network = Network::of(3);
@@ -116,7 +123,7 @@ async fn requests_that_wait_for_a_partition_to_end_obey_a_revocation() {
     let issued = cluster.machines[0].user.json(&new);
     cluster.agree().await;
     let token = Token::new(issued["token"].as_str().unwrap());
-    let endpoint = Endpoint::new(&format!("{}:3000", cluster.machines[2].address), token);
+    let endpoint = Endpoint::new(&format!("{}:{HTTP_PORT}", cluster.machines[2].address), token);
     let lodger = Client::connect_with(&endpoint, None, brisk()).await.unwrap();
 
     network.cut(2);
@@ -128,6 +135,8 @@ async fn requests_that_wait_for_a_partition_to_end_obey_a_revocation() {
         ("query:kv.get.v1", json!({"key": "/wifi"}), Freshness::AtLeast(index)),
         ("query:kv.get.v1", json!({"key": "/missing"}), Freshness::AtLeast(index)),
         ("query:kv.list.v1", json!({"prefix": "/"}), Freshness::AtLeast(index)),
+        // This needs no grant.
+        ("query:password.list.v1", json!({}), Freshness::Linearizable),
         // The node signs this write itself, so the log cannot refuse it.
         (
             "action:title.set_room.v1",
@@ -145,14 +154,52 @@ async fn requests_that_wait_for_a_partition_to_end_obey_a_revocation() {
         .await;
         answer.unwrap()
     }));
-    let mend = async {
-        // By the time that the node gives up on this read, the others are waiting too.
-        assert_eq!(state(&cluster, 2).await.unwrap_err().kind, Kind::Unavailable);
-        network.mend();
-    };
-    let (answers, ()) = tokio::join!(answers, mend);
+    let (answers, ()) = tokio::join!(answers, mend_while_requests_wait(&network, &cluster));
     let not_denied =
         |(_, answer): &(_, Result<_>)| !matches!(answer, Err(e) if e.kind == Kind::Denied);
     let served = Vec::from_iter(requests.iter().zip(answers).filter(not_denied));
     assert!(served.is_empty(), "{served:#?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn s3_requests_that_wait_for_a_partition_to_end_obey_a_revocation() {
+    let network = Network::of(3);
+    let mut machines = network.machines();
+    let s3 = "127.0.0.1:9000";
+    machines[2].set(&format!("s3.listen={s3}"));
+    let mut cluster = Cluster::on(machines).await;
+    cluster.hand_over(0).await;
+    let new = ["token", "new", "lodger", "--s3", "--role", "writer"];
+    let issued = cluster.machines[0].user.json(&new);
+    let login = ["access_key", "secret_key"].map(|key| issued[key].as_str().unwrap()).join(":");
+    let status = async |method: &str, target: &str| {
+        let mut curl = Command::new("curl");
+        curl.args(["-s", "-o", "/dev/null", "-w", "%{http_code}", "--noproxy", "*", "-X", method]);
+        curl.args(["--aws-sigv4", "aws:amz:us-east-1:s3", "-u", &login]);
+        curl.args(["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]);
+        curl.arg(format!("http://{s3}{target}"));
+        let output = tokio::process::Command::from(network.inside(2, curl)).output().await.unwrap();
+        String::from_utf8(output.stdout).unwrap()
+    };
+    assert_eq!(status("PUT", "/papers").await, "200");
+
+    network.cut(2);
+    cluster.machines[0].user.says(&["token", "revoke", "lodger"]);
+    let requests = [
+        ("GET", "/"),
+        ("GET", "/missing?location="),
+        ("GET", "/papers/missing"),
+        ("DELETE", "/papers?lifecycle="),
+    ];
+    let answers = join_all(requests.map(async |(method, target)| {
+        let mut answer = String::new();
+        until("the node answers", async || {
+            answer = status(method, target).await;
+            answer != "503"
+        })
+        .await;
+        answer
+    }));
+    let (answers, ()) = tokio::join!(answers, mend_while_requests_wait(&network, &cluster));
+    assert_eq!(answers, ["403"; 4], "{requests:?}");
 }

@@ -75,7 +75,7 @@ impl Api {
             Box::pin(async move {
                 let call =
                     Call { uri, headers, trailers, extensions, ..self.call(context, permit) };
-                let answer = match signed.check(operation, &call).await {
+                let answer = match self.check(operation, signed, &call).await {
                     Ok(()) => handler(call, input).await,
                     Err(refusal) => Err(refusal),
                 };
@@ -95,6 +95,17 @@ impl Api {
             (_, Ok(())) => Error::internal(format!("{name}: finished without a response")).into(),
         };
         Err(refusal.into())
+    }
+
+    /// Checks the request against the realm's current grants, so that it cannot outlast a revocation by waiting.
+    async fn check(&self, operation: S3Operation, signed: Signed, call: &Call) -> Answer<()> {
+        use S3Operation::{GetObject, HeadObject, PutObject, UploadPart};
+        // These are spared the round trip: reads check again after their wait, and the log checks an object's write.
+        if !matches!(operation, GetObject | HeadObject | PutObject | UploadPart) {
+            call.context.authority.reach(call.context.read).await?;
+            self.gate.caller(signed.secret.expose()).ok_or_else(credentials::unknown)?;
+        }
+        signed.check(operation, call).await
     }
 }
 

@@ -56,6 +56,8 @@ const NEEDS: [Need; 5] = [
             "severed::a_partitioned_leader_commits_nothing_and_serves_no_stale_read",
             "severed::one_way_links_do_not_block_other_nodes",
             "severed::nothing_commits_until_quorum_is_restored",
+            "severed::requests_that_wait_for_a_partition_to_end_obey_a_revocation",
+            "severed::s3_requests_that_wait_for_a_partition_to_end_obey_a_revocation",
             "spokes::connecting_a_spoke_to_a_hub_takes_one_grant",
             "survival::address::networks::a_late_network_gets_probes_announcements_and_answers_over_ipv6",
             "survival::address::networks::voters_find_each_other_after_a_new_router_despite_a_wrong_answer",

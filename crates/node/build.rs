@@ -90,22 +90,16 @@ fn build(sources: &Path, out: &Path, site: &Path) -> Result<Option<Missing>> {
     Ok(built.err().map(|reason| Missing::now(reason, out)))
 }
 
-/// Checks that Node.js and npm are installed and recent enough for the bundler.
+/// Checks that Node.js and npm are installed and recent enough.
 fn check_tools() -> Result<(), String> {
-    const WANTED: &str = "20.19, or 22.12 or newer";
+    const OLDEST_MAJOR: u32 = 26;
+    let remedy = format!("install version {OLDEST_MAJOR} or newer");
     let version = Command::new("node").arg("--version").output();
-    let version = version.map_err(|_| format!("Node.js is missing; install version {WANTED}"))?;
+    let version = version.map_err(|_| format!("Node.js is missing; {remedy}"))?;
     let version = String::from_utf8_lossy(&version.stdout).trim().to_owned();
-    let mut parts = version.trim_start_matches('v').split('.').map(|part| part.parse().ok());
-    let major = parts.next().flatten();
-    let minor = parts.next().flatten();
-    let is_new = match (major.unwrap_or(0_u32), minor.unwrap_or(0_u32)) {
-        (20, minor) => minor >= 19,
-        (22, minor) => minor >= 12,
-        (major, _) => major > 22,
-    };
-    if !is_new {
-        return Err(format!("Node.js is {version}; install version {WANTED}"));
+    let major = version.trim_start_matches('v').split('.').next();
+    if major.and_then(|major| major.parse::<u32>().ok()).is_none_or(|major| major < OLDEST_MAJOR) {
+        return Err(format!("Node.js is {version}; {remedy}"));
     }
     match Command::new("npm").arg("--version").output() {
         Ok(said) if said.status.success() => Ok(()),

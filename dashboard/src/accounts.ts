@@ -22,3 +22,10 @@ export const KINDS: Record<Credential["kind"], string> = {
   oauth: "An OAuth login",
   unreadable: "A damaged secret",
 };
+
+/** The secrets that a person types, by the kind of credential. */
+export const SECRETS = { password: "Password", "api-key": "API key", webhook: "Webhook address" };
+
+export function isTyped(kind: Credential["kind"]): kind is keyof typeof SECRETS {
+  return Object.hasOwn(SECRETS, kind);
+}

@@ -6,12 +6,6 @@ import type { Input, Schemas } from "./operations.ts";
 
 export type Delivery = Schemas["AlarmDelivery"];
 export type Alarm = Schemas["AlarmShown"];
-export type AlarmList = Schemas["AlarmList"];
-
-/** Whether the only blocker is that the bundled program is not installed. */
-export function lacksProgram(list: AlarmList | null): boolean {
-  return list?.hindrance?.command === "althing packages install alarm";
-}
 
 export function useAlarms() {
   return useAnswer("query:alarm.list.v1");
@@ -29,6 +23,8 @@ export interface Draft {
   calm_seconds: number;
   webhooks: string[];
   mqtt: boolean;
+  /** The revision that the form was opened with. Empty for a new alarm. */
+  revision: string;
 }
 
 export function newDraft(series: string): Draft {
@@ -42,6 +38,7 @@ export function newDraft(series: string): Draft {
     silent: true,
     webhooks: [],
     mqtt: false,
+    revision: "",
     ...times,
   };
 }
@@ -49,17 +46,19 @@ export function newDraft(series: string): Draft {
 export function draftOf(alarm: Alarm): Draft {
   const { name, needs, series, silent, for_seconds, calm_seconds, webhooks, mqtt } = alarm;
   const [above, below] = [writeDecimal(alarm.above), writeDecimal(alarm.below)];
-  return { name, needs, series, above, below, silent, for_seconds, calm_seconds, webhooks, mqtt };
+  const rule = { needs, series, above, below, silent, for_seconds, calm_seconds, webhooks, mqtt };
+  return { name, revision: alarm.revision ?? "", ...rule };
 }
 
 export function inputOf(draft: Draft): Input<"action:alarm.set.v1"> {
   const { series, above, below, silent, ...common } = draft;
-  if (draft.needs) return { ...common, name: nameOf(draft) };
+  if (draft.needs) return { ...common, name: nameOf(draft), replace: true };
   return {
     ...common,
     series,
     silent,
     name: nameOf(draft),
+    replace: true,
     // The node would read a text too, but does not know the reader's language.
     above: numberOf(above),
     below: numberOf(below),

@@ -16,7 +16,6 @@ type Cause =
   | "handing-over"
   | "owners-only"
   | "private-folder"
-  | "semantics-too-old"
   | "unknown-field"
   | "unknown-operation"
   | "would-lose-files";

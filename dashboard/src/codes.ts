@@ -20,36 +20,26 @@ export async function newCode(person?: string): Promise<Code> {
   return (await fetchOk("/v1/sign-in/code", { method: "POST", body })).json();
 }
 
-/** Uses up `code`, and returns its token. */
-export async function redeem(code: string): Promise<string> {
+/** Uses up `code` for a new device called `name`, and returns its token. */
+export async function redeem(code: string, name: string): Promise<string> {
   const response = await fetch(`${server.value.origin}/v1/sign-in`, {
     method: "POST",
-    body: JSON.stringify({ code }),
+    body: JSON.stringify({ code, name }),
     credentials: "omit",
     signal: timeout(REDEEM_MS_MAX),
   }).catch(() => null);
   if (response === null) throw new Away(AWAY);
-  // An older member asks for a token at every path.
-  if (response.status === 401) throw new Error("This machine needs an upgrade to accept codes.");
   const answer = await response.json().catch(() => null);
   if (typeof answer?.token !== "string") throw refusalIn(answer, response.status);
   return answer.token;
 }
 
-/** Leaves a spare of the token with the house, from which an owner can make a code. Default: the token in use. */
-export async function leaveSpare(token?: string): Promise<void> {
-  const body = JSON.stringify({ token });
-  // The person's next visit tries again.
-  await fetchOk("/v1/sign-in/spare", { method: "POST", body }).catch(() => {});
-}
-
-/** Once in each visit of a person, asks the browser to keep the sign-in, and prepares for the day when it does not. */
+/** Once in each visit of a person, asks the browser to keep the sign-in. */
 export function staySignedIn(): void {
   let handled: string | null = null;
   access.watch(() => {
     if (access.value === null || access.value.managesNode || token.value === handled) return;
     handled = token.value;
-    void leaveSpare();
     // Firefox asks its user, which would puzzle a guest.
     const isAtHome = access.value.mayConnect || access.value.mayVisitApps;
     if (isAtHome && !isTabOnly.value) navigator.storage?.persist().catch(() => {});

@@ -20,8 +20,7 @@ export interface Installation {
   after: string | null;
   failure: string | null;
   sending: Sending<unknown>;
-  /** Resolves to whether the node accepted all names. */
-  begin: () => Promise<boolean>;
+  begin: () => void;
 }
 
 export function useInstallation(names: string[]): Installation {
@@ -37,9 +36,8 @@ export function useInstallation(names: string[]): Installation {
     const timer = setInterval(refreshAll, POLL_EVERY_MS);
     return () => clearInterval(timer);
   }, [isOpen]);
-  const begin = async () => {
-    const answers = names.map((name) => send("action:package.install.v1", { name }));
-    return !(await Promise.all(answers)).includes(null);
+  const begin = () => {
+    for (const name of names) void send("action:package.install.v1", { name });
   };
   return {
     isAllowed: mayAsk && !isDenied(error),

@@ -43,7 +43,7 @@ export function summaryOf(paths: string[]): string[] {
 
 export function contentsOf({ paths, former_paths, positions, has_ended }: SharedLink): string {
   const former = summaryOf(former_paths ?? []).join(", ");
-  if (has_ended) return `Shows nothing any more${former && ` (was ${former})`}`;
+  if (has_ended) return `Shows nothing now${former && ` (was ${former})`}`;
   const contents = summaryOf(paths).join(", ") || "private files";
   return `Can view ${contents}${positions ? ", with positions" : ""}`;
 }

@@ -1,5 +1,6 @@
 // Live updates from the node: one stream while the tab is visible, none while it is hidden.
 
+import type { EventSourceMessage } from "eventsource-parser";
 import { AWAY, Away, call, isDenied } from "./api.ts";
 import { Cell } from "./cell.ts";
 import { Fallback } from "./fallback.ts";
@@ -8,7 +9,6 @@ import { isStranded } from "./moving/move.ts";
 import { server } from "./moving/server.ts";
 import { catchUp, forgetReadings, takeReadings } from "./readings.ts";
 import { token } from "./session.ts";
-import type { ServerEvent } from "./sse.ts";
 import { inSlot, listen } from "./stream.ts";
 import type { House, Readings } from "./types.ts";
 
@@ -117,16 +117,16 @@ function stream(signal: AbortSignal, onData: () => void): Promise<void> {
   });
 }
 
-function take(event: ServerEvent): void {
+function take(event: EventSourceMessage): void {
   const data = readAnswer(event.data);
-  if (event.name === "house") {
+  if (event.event === "house") {
     show(data as unknown as House);
-  } else if (event.name === "log") {
+  } else if (event.event === "log") {
     applied.value = Number((data as { index: number }).index);
-  } else if (event.name === "readings") {
+  } else if (event.event === "readings") {
     takeReadings(data as unknown as Readings);
   }
-  if (event.id !== "") lastId = event.id;
+  if (event.id) lastId = event.id;
 }
 
 /** Polls once for the data that a stream would deliver. */

@@ -192,7 +192,7 @@ async function before(end: number, size: number, firstKept: number) {
 /** The entries from `from` to `to`, newest first. Large ones come in several answers. */
 async function range(from: number, to: number): Promise<Row[]> {
   const rows: Row[] = [];
-  for (let next = from; next <= to; ) {
+  for (let next = from; next <= to;) {
     const limit = Math.min(to - next + 1, PAGE_MAX);
     const page = await call("query:log.list.v1", { from: next, limit });
     if (page.entries.length === 0) break;

@@ -10,6 +10,7 @@ const ASK_AGAIN_MS = 5_000;
 export const names = new Cell<ReadonlyMap<string, string>>(new Map());
 
 let askedMs = 0;
+let timer: ReturnType<typeof setTimeout> | undefined;
 /** By key, as the node lists them. */
 let listed: [key: string, name: string][] = [];
 
@@ -33,7 +34,13 @@ export function whoIs(author: string | null | undefined): string {
 /** Asks for the names again if one of `keys` has none yet: it may be new. */
 export function learn(keys: Iterable<string | null>): void {
   const isKnown = [...keys].every((key) => key === null || names.value.has(key));
-  if (isKnown || Date.now() - askedMs < ASK_AGAIN_MS) return;
+  if (isKnown) return;
+  // Put off, and not dropped, because nothing may come later that asks for these keys again.
+  timer ??= setTimeout(ask, Math.max(0, askedMs + ASK_AGAIN_MS - Date.now()));
+}
+
+function ask(): void {
+  timer = undefined;
   askedMs = Date.now();
   call("query:name.list.v1").then(
     (known) => {
@@ -47,6 +54,8 @@ export function learn(keys: Iterable<string | null>): void {
 }
 
 export function forgetNames(): void {
+  clearTimeout(timer);
+  timer = undefined;
   askedMs = 0;
   listed = [];
   update();

@@ -1,17 +1,18 @@
-// The tokens of people, in words.
+// People, and their tokens in words.
 
-import { Access, type Grant } from "./access.ts";
-import { type Answered, usePolled } from "./answer.ts";
+import { Access, type Grant, useAccess } from "./access.ts";
+import { type Answered, useAnswer, usePolled } from "./answer.ts";
 import { call } from "./api.ts";
-import { freeId, idOf } from "./ids.ts";
 import type { Schemas } from "./operations.ts";
 
-export const ISSUE = "action:token.issue.v1";
+export const ADD = "action:person.add.v1";
+const LIST = "query:person.list.v1";
 export const DAY_SECONDS = 86_400;
 /** The token of the machine itself. */
 const LOCAL = "local";
 
 type Listed = Schemas["Listed"];
+export type Person = Schemas["PersonShown"];
 
 export interface Holder extends Listed {
   /** Its own grants, and those of its roles. */
@@ -47,7 +48,15 @@ export function rightsOf({ grants }: Holder): string {
   return `${verb} ${place}${access.may("log_read") ? ", and can read the log" : ""}`;
 }
 
-/** A name for a new token that resembles `typed`, and that no other token has. */
-export function freeName(typed: string, others: Holder[]): string {
-  return freeId(idOf(typed) || "person", [LOCAL, ...others.map(({ name }) => name)]);
+/** The people whom the token may see. Null until the node has answered. */
+export function usePeople(): Person[] | null {
+  return useAnswer(LIST).value?.people ?? null;
+}
+
+/** The person who is signed in. A guest and the machine itself are none. */
+export function useYou(): Person | undefined {
+  const { mayConnect, mayVisitApps, managesNode } = useAccess();
+  const asks = (mayConnect || mayVisitApps) && !managesNode;
+  const { value } = usePolled(`${LIST} ${asks}`, async () => (asks ? call(LIST) : null));
+  return value?.people.find((person) => person.is_you);
 }

@@ -143,8 +143,7 @@ export function parse(hash: string): Route {
   if ((page === "photos" || page === "machines") && name === "") return { page };
   if (page === "apps") return inApps(rest.join("/"));
   if (page === "jobs") return inJobs(name);
-  // Bookmarks may still have the released address `#/capsules`.
-  if (page === "files" || page === "capsules") return inCapsules(rest.join("/"));
+  if (page === "files") return inCapsules(rest.join("/"));
   if ((page === "log" || page === "policies" || page === "store") && name === "") return { page };
   if ((page === "accounts" || page === "care") && name === "") return { page };
   if (page === "log" && /^\d{1,15}$/.test(name)) return { page: "entry", index: Number(name) };

@@ -1,9 +1,9 @@
-// A stream of events from the node.
+// A stream of events from the node, read with `fetch`: an `EventSource` cannot send a token.
 
+import { createParser, type EventSourceMessage } from "eventsource-parser";
 import { Away, Refusal, refusalIn, request } from "./api.ts";
 import type { Fallback } from "./fallback.ts";
 import { readAnswer } from "./json.ts";
-import { EventReader, type ServerEvent } from "./sse.ts";
 
 /**
  * Streams that this browser holds to one node. Without TLS it opens six connections, and calls need
@@ -43,7 +43,7 @@ interface Listener {
   beginsIdle?: boolean;
   fallback: Fallback;
   onOpen: (headers: Headers) => void;
-  onEvent: (event: ServerEvent) => void;
+  onEvent: (event: EventSourceMessage) => void;
   /** Any sign of life. */
   onData?: () => void;
 }
@@ -65,16 +65,18 @@ export async function listen(path: string, signal: AbortSignal, listener: Listen
     }
     if (beginsIdle) fallback.postpone(KEEP_ALIVE_MS_MAX);
     onOpen(response.headers);
-    const events = new EventReader();
+    const events = createParser({
+      onEvent(event) {
+        if (event.event === "refused") throw refusalIn(readAnswer(event.data), 200);
+        onEvent(event);
+      },
+    });
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
       clearTimeout(silence);
       silence = setTimeout(stop, SILENCE_MAX_MS);
       fallback.postpone(KEEP_ALIVE_MS_MAX);
-      for (const event of events.read(piece.value)) {
-        if (event.name === "refused") throw refusalIn(readAnswer(event.data), 200);
-        onEvent(event);
-      }
+      events.feed(piece.value);
       onData?.();
     }
   } catch (error) {

@@ -23,7 +23,7 @@ test("only a listed node of the same realm, over HTTPS, counts as a member", () 
   assert.ok(!isOfMember({ realm: "ours", node: "removed" }));
 });
 
-test("the identity of a released node is taken, and other JSON is not", () => {
+test("the identity of a node without TLS is taken, and other JSON is not", () => {
   assert.ok(isIdentity({ realm: "ours", node: "a" }));
   const broken = [{ members: 1 }, { members: [null] }].map((it) => ({
     realm: "",

@@ -57,15 +57,6 @@ async function check(page: Page): Promise<void> {
 
 const click = (page: Page, name: string) => page.getByRole("button", { name }).click();
 
-test("the page offers the program, until the realm has it", async () => {
-  const page = await openIn(await visitor(browser, "phone"), node, "#/alarms");
-  await page.getByRole("button", { name: "Install the program" }).waitFor();
-  await check(page);
-  await node.deploy("alarm");
-  await page.getByRole("button", { name: "Install the program" }).waitFor({ state: "detached" });
-  await page.context().close();
-});
-
 for (const size of Object.keys(SIZES) as Size[]) {
   test(`on a ${size}, a person sets, tries, sees, changes and removes an alarm`, async () => {
     const [series, name] = [`${size}/${LONG}/temperature`, `${size}-${LONG}`];

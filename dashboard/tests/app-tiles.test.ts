@@ -99,10 +99,11 @@ test("a token for only an app starts at its tile", async (t) => {
 });
 
 test("with an older node, the home page works and Apps says why it is empty", async (t) => {
-  const page = await open(t, { [LIST]: { error: { kind: "not-found", message: "no operation" } } });
+  const error = { kind: "not-found", cause: "unknown-operation", message: "no operation" };
+  const page = await open(t, { [LIST]: { error } });
   await page.getByRole("heading", { name: "Machines" }).waitFor();
   await goTo(page, "#/apps");
-  await page.getByText("This node does not serve apps.").waitFor();
+  await page.getByText("This machine needs an upgrade to show this.").waitFor();
   assert.equal(await page.getByRole("alert").count(), 0);
 });
 

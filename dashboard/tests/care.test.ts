@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -46,6 +46,16 @@ async function check(page: Page): Promise<void> {
 test("a backup is set up, taken and ended without a restart", async () => {
   const folder = join(node.data, "../Ada's backups");
   const page = await open();
+  await press(page, "Make the recovery key");
+  const words = page.getByRole("list", { name: "Recovery words" }).getByRole("listitem");
+  await words.nth(23).waitFor();
+  const paper = join(node.data, "../words.txt");
+  writeFileSync(paper, (await words.allTextContents()).join(" "));
+  await check(page);
+  await press(page, "I have written them down");
+  await words.first().waitFor({ state: "detached" });
+  await node.run("key", "recovery", "--check", "--words", paper);
+
   await press(page, "Set up backups");
   await page.getByLabel("Folder on this machine").fill("relative");
   await page.getByLabel("Time of day").fill("04:30");
@@ -55,7 +65,7 @@ test("a backup is set up, taken and ended without a restart", async () => {
   await page.getByLabel("Folder on this machine").fill(folder);
   await press(page, "Start the schedule");
   await page.getByText(`It is stored at ${folder}`).waitFor();
-  assert.match(readFileSync(join(node.data, "config/host.toml"), "utf8"), /\nat = "04:30"\n/);
+  await page.getByText("every 24h, at 04:30. The next backup is due").waitFor();
 
   await press(page, "Back up now");
   await page.getByText("The backup is complete.").waitFor();
@@ -74,7 +84,7 @@ test("another token is told who can set up backups", async () => {
   const { token } = await node.run<{ token: string }>("token", "new", "ada", "--grant", "*/*");
   const other = { page: async () => `${node.address}/#token=${token}` };
   const page = await openIn(await visitor(browser, "phone"), other, "#/care");
-  await page.getByText("To choose where backups go, run althing page").waitFor();
+  await page.getByText("An owner of the house chooses where backups go").waitFor();
   assert.equal(await page.getByRole("button", { name: "Set up backups" }).count(), 0);
 });
 
@@ -95,7 +105,7 @@ test("notices go to a service, and no credential is replaced", async () => {
 
 test("a deleted file comes back from Care", async () => {
   await node.fetch("/v1/capsules/notes/list.txt", { method: "PUT", body: "milk" });
-  await node.run("capsule", "rm", "/notes/list.txt");
+  await node.run("file", "rm", "/notes/list.txt");
   const page = await open();
   await page.getByRole("link", { name: "Restore a file" }).click();
   await page.getByRole("button", { name: "Restore", exact: true }).click();

@@ -51,6 +51,8 @@ async function recordSwitch(name: string, on: string, off: string): Promise<void
   await record(name, on, { command, map: { [on]: 1, [off]: 0 } });
 }
 
+const HOUSEHOLD = "Everybody who lives here may switch it";
+
 function field(label: string) {
   return page.getByLabel(label, { exact: true });
 }
@@ -101,6 +103,7 @@ test(
     await page.getByText("In which state can Valve do no harm?").waitFor();
     assert.equal(await page.getByRole("radio", { checked: true }).count(), 0);
     await field("Off (CLOSE)").check();
+    await field(HOUSEHOLD).uncheck();
     assert.equal((await saveTwice("bath")).silent, null);
 
     await begin("sink", "Sink: leak", "switch Valve off (CLOSE)");
@@ -160,16 +163,23 @@ test("a change by hand shows its end, and is handed back", STEP, async () => {
 test("a problem leads to the question for the safe state", STEP, async () => {
   const input = { topic: "lamp/state/set", payload: "OFF" };
   const on = { operation: "action:mqtt.publish.v1", input };
+  // Only a rule that is older than its switch can lack a safe state.
+  await node.call("action:mqtt.remove.v1", { name: "lamp/state" });
   await node.call("action:automation.set.v1", {
     name: "night",
     when: { kind: "time", at: "1:00" },
     on,
+  });
+  await record("lamp/state", "ON", {
+    command: { topic: input.topic, on: "ON", off: "OFF" },
+    map: { ON: 1, OFF: 0 },
   });
   await goTo(page, "#/");
   await page.locator(".needs li", { hasText: "has no safe state yet" }).getByRole("link").click();
   await field("A change by hand stands for").selectOption("3 hours");
   assert.equal(await page.getByRole("radio", { checked: true }).count(), 0);
   await field("None").check();
+  await field(HOUSEHOLD).uncheck();
   await press(page, "Save");
   await page.getByText("Its safe state was set to none").waitFor();
   const lamp = (await node.call("query:switch.show.v1", {

@@ -25,7 +25,7 @@ const house = new Empty();
 const { node } = house;
 
 before(async () => {
-  const whole = ["alarm", "photos"];
+  const whole = ["photos"];
   process.env.ALTHING_BIN = await bundled(process.env.ALTHING_BIN ?? "", dir, whole);
   await house.begin();
 });
@@ -53,19 +53,7 @@ async function rules(): Promise<string[]> {
 test("only an owner installs, and only a shipped thing", async () => {
   await assert.rejects(node.call(INSTALL, { name: "./mine" }), /is not shipped.*receipts/);
   const { token } = await node.run<{ token: string }>("token", "new", "op", "--role", "operator");
-  await assert.rejects(node.call(INSTALL, { name: "alarm" }, token), /denied/);
-});
-
-test("the first alarm installs its program", async (t) => {
-  await measure("cellar/air/humidity");
-  const page = await house.open(t, "#/alarms", "phone");
-  await page.getByRole("link", { name: "Set an alarm" }).click();
-  await page.getByLabel("Name", { exact: true }).fill("damp");
-  await page.getByLabel("Tell me when").selectOption("cellar/air/humidity");
-  await page.getByLabel("is above").fill("70");
-  await page.getByText("The first alarm on a sensor installs").waitFor();
-  await press(page, "Set the alarm");
-  await page.getByText("This alarm has never gone off.").waitFor({ timeout: 120_000 });
+  await assert.rejects(node.call(INSTALL, { name: "photos" }, token), /denied/);
 });
 
 test("a failed installation says why, and can be tried again", async (t) => {
@@ -76,11 +64,11 @@ test("a failed installation says why, and can be tried again", async (t) => {
   await checkPage(page);
 });
 
-test("a mailbox is connected, and a taken name is refused", async (t) => {
+test("a mailbox is connected, corrected and removed, and a taken name is refused", async (t) => {
   const page = await house.open(t, "#/accounts", "phone");
   await press(page, "Add a credential…");
   await page.getByLabel("Name").fill("Mail");
-  await page.getByLabel("Kind").selectOption("key");
+  await page.getByLabel("Kind").selectOption("API key");
   await page.getByLabel("Only for this address").fill(node.address);
   await page.locator("input[type=password]").fill("sesame");
   await checkPage(page);
@@ -93,11 +81,38 @@ test("a mailbox is connected, and a taken name is refused", async (t) => {
   await page.getByLabel("IMAP server").fill(new URL(node.address).host);
   await page.getByLabel("User").fill("anna");
   await page.getByLabel("Password").fill("sesame");
+  await page.getByLabel("Folder to copy").fill("Receipts");
   await checkPage(page);
   await page.getByRole("button", { name: "Connect", exact: true }).click();
   await shows(page, "Mailboxes", "to /receipts/mail/home");
   await shows(page, "Credentials", "A password for anna");
-  await node.run("mail", "disconnect", "home");
+  const hasGrant = async () =>
+    JSON.stringify(await node.call("query:grant.list.v1", {})).includes("/mail/home");
+  assert.ok(await hasGrant(), "the nodes may not store the mail");
+
+  const mailboxes = page.getByRole("region", { name: "Mailboxes" });
+  await mailboxes.getByRole("button", { name: "Change…" }).click();
+  await page.getByLabel("IMAP server").fill(`localhost:${new URL(node.address).port}`);
+  await page.getByLabel("User").fill("anne");
+  await page.getByLabel("Password").fill("sesame");
+  await page.getByLabel("Folder to copy").fill("Bills");
+  await checkPage(page);
+  await press(page, "Save");
+  await shows(page, "Mailboxes", "From Bills at imaps://localhost");
+  await shows(page, "Credentials", "A password for anne");
+  await mailboxes.getByRole("button", { name: "Remove…" }).click();
+  await press(page, "Remove it");
+  await page.getByText("No mailbox is connected").waitFor();
+  await page.getByText("A password for anne").waitFor({ state: "detached" });
+  assert.ok(!(await hasGrant()), "the nodes may still write there");
+
+  await press(page, "Change…");
+  await page.getByLabel("API key").fill("open up");
+  await press(page, "Save");
+  await page.getByRole("form", { name: "Change mail" }).waitFor({ state: "detached" });
+  await press(page, "Remove…");
+  await press(page, "Remove it");
+  await page.getByText("No credentials are stored").waitFor();
 });
 
 test("samples get thumbnails by buttons, go by one button, and do not come again", async (t) => {

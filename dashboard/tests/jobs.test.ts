@@ -14,11 +14,9 @@ const shop = new Workshop();
 before(() => shop.begin());
 after(() => shop.end());
 
-test("a phone is led from semantics 1 to the result of a job", async (t) => {
+test("a phone is led from an empty queue to the result of a job", async (t) => {
   const page = await shop.open(t, "#/", "phone");
   await navigate(page, "Jobs");
-  await page.getByText("althing semantics 2", { exact: true }).waitFor();
-  await shop.node.run("semantics", "2");
   await page.getByText("No jobs", { exact: true }).waitFor();
   await shows(page, "Workers", "There is no worker yet.");
   await shop.startWorker();

@@ -133,6 +133,58 @@ test("revoking names a person's automations, and they can be taken over", async 
   await page.context().close();
 });
 
+test("the first visitor becomes an owner, who can take over what a revoked person leaves", async (t) => {
+  const machine = new Machine();
+  t.after(() => machine.remove());
+  await machine.up();
+  const page = await open(machine, "#/");
+  await page.getByLabel("What are you called?").fill("Olga");
+  await check(page);
+  await press(page, "Make me the owner");
+  await page.getByLabel("What are you called?").waitFor({ state: "detached" });
+  await page.getByRole("link", { name: "Invite your family" }).click();
+  await page.getByText("You · Has full access").waitFor();
+  assert.equal(await page.getByRole("button", { name: "Revoke…" }).count(), 0);
+
+  const token = await addOperator(page, "Ann");
+  const headers = { authorization: `Bearer ${token}` };
+  const diary = `${machine.address}/v1/capsules/home/ann/diary.txt`;
+  assert.ok((await fetch(diary, { method: "PUT", body: "dear diary", headers })).ok);
+  await press(page, "Revoke…");
+  await page.getByText("the private folder /home/ann").waitFor();
+  await page.getByLabel("Make all this mine").check();
+  await check(page);
+  await press(page, "Revoke it");
+  await page.getByText("Ann", { exact: true }).waitFor({ state: "detached" });
+  await goTo(page, "#/files/home/ann/");
+  await page.getByText("diary.txt").waitFor();
+
+  // A folder that nobody took over can be given away later.
+  const ben = (await machine.call("action:person.add.v1", { name: "Ben" })) as { token: string };
+  const asBen = { authorization: `Bearer ${ben.token}` };
+  const notes = `${machine.address}/v1/capsules/home/ben/notes.txt`;
+  assert.ok((await fetch(notes, { method: "PUT", body: "milk", headers: asBen })).ok);
+  await machine.call("action:person.remove.v1", { person: "ben", take_over: false });
+  await goTo(page, "#/people");
+  await page.getByText("Private folders that nobody can open").click();
+  await page.getByLabel("Give /home/ben to").selectOption({ index: 1 });
+  await check(page);
+  await press(page, "Give the folder");
+  await page.getByText("Private folders that nobody can open").waitFor({ state: "detached" });
+  await goTo(page, "#/files/home/ben/");
+  await page.getByText("notes.txt").waitFor();
+
+  // This owner is no machine, and can still do what needs the reserved path.
+  await goTo(page, "#/accounts");
+  await press(page, "Add a credential…");
+  await page.getByLabel("Name").fill("doorbell");
+  await page.getByLabel("Kind").selectOption("Webhook address");
+  await page.locator("input[type=password]").fill("https://ntfy.example.com/door");
+  await press(page, "Store");
+  await page.getByText("A webhook address").waitFor();
+  await page.context().close();
+});
+
 test("a guest sees one folder, beside the owner's tab, until the link is taken back", async () => {
   const folder = `/photos/<img src=x>"'/*`;
   const paths = [`${folder}/beach.txt`, `${folder}/regret.txt`, `${folder}2/other.txt`];
@@ -202,6 +254,20 @@ test("a machine joins with the command, and an invitation can be taken back", as
   const lent = grants.filter(({ method, expires_us }) => method === "*" && expires_us);
   assert.deepEqual(lent, [], "the machine is an owner, and no invitation keeps a grant");
   await page.getByText("Invitation for one machine").waitFor({ state: "detached" });
+  await page.context().close();
+});
+
+test("the log names a key that is new since the page last asked for names", async () => {
+  const page = await open(home, "#/log");
+  const write = async (name: string) => {
+    const issued = await home.call("action:token.issue.v1", { name, role: "writer" });
+    const input = { key: `/notes/${name}`, value: "1" };
+    await home.call("action:kv.put.v1", input, (issued as { token: string }).token);
+    const row = page.getByRole("listitem").filter({ hasText: `put /notes/${name}` });
+    await row.locator("b", { hasText: name }).waitFor();
+  };
+  await write("scanner");
+  await write("doorbell");
   await page.context().close();
 });
 

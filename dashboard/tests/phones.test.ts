@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { press } from "./support/capsules.ts";
+import { goTo, press } from "./support/capsules.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { Family } from "./support/family.ts";
 
@@ -47,12 +47,39 @@ test("an owner's code brings a person back to their private folder", async (t) =
   await family.put("/home/ben/diary.txt", "dear diary");
   await family.node.run("private", "add", "/home/ben", "ben");
   const ben = await family.phoneOf("ben", t, "#/files/home/ben/");
-  await Promise.all([ben.waitForResponse("**/v1/sign-in/spare"), ben.reload()]);
   const ann = await family.phoneOf("ann", t, "#/people");
   const row = ann.getByRole("listitem").filter({ hasText: "ben" });
   await row.getByRole("button", { name: "Show a code" }).click();
   await forgetAndEnter(ben, await shownCode(ann));
   await ben.getByText("diary.txt").waitFor();
+});
+
+test("a member signs out a lost phone from her laptop, and keeps her private folder", async (t) => {
+  const { token } = await family.node.run<{ token: string }>("person", "add", "Cléo");
+  const link = `${family.node.address}/#token=${token}`;
+  const phone = await family.follow(t, link, "#/files/");
+  await phone.getByRole("link", { name: "/home/cleo/" }).click();
+  await phone.getByRole("heading", { name: "cleo" }).waitFor();
+  const laptop = await family.phoneOf("ben", t, "#/connect");
+  await upload(phone, "diary.txt");
+  await phone.getByText("1 of 1 file added").waitFor();
+  await goTo(phone, "#/connect");
+  await press(phone, "Show a code");
+  await forgetAndEnter(laptop, await shownCode(phone));
+
+  const lost = laptop.getByRole("listitem").filter({ hasText: "first link" });
+  await lost.getByRole("button", { name: "Sign out…" }).dblclick();
+  await checkWidth(laptop, "the devices");
+  await checkAccess(laptop, "the devices");
+  await press(laptop, "Sign it out");
+  await lost.waitFor({ state: "detached" });
+  await phone.getByLabel("Your code").waitFor();
+
+  await press(laptop, "Show a code");
+  await forgetAndEnter(phone, await shownCode(laptop));
+  await phone.getByRole("heading", { name: "Phones and computers" }).waitFor();
+  await goTo(phone, "#/files/home/cleo/");
+  await phone.getByText("diary.txt").waitFor();
 });
 
 test("an upload renews its wake lock, and the next visit says what was left", async (t) => {

@@ -88,6 +88,15 @@ test("a member learns what sharing and hiding need, and sees technical details o
   assert.match(await textOf(page), /aes-256/);
 });
 
+test("a member without a private folder gets one, and hides a photo in it", async (t) => {
+  await family.put("/shore/shell.jpg", placeAt("2017:01:01 12:00:00"));
+  const page = await family.phoneOf("ben", t, "#/files/shore/");
+  await tile(page, "shell.jpg").tap();
+  for (const button of ["Hide", "Make my private folder", "Hide it"]) await press(page, button);
+  await page.getByRole("link", { name: "Open /home/ben/hidden/" }).waitFor();
+  assert.deepEqual(await family.tree("/shore/"), []);
+});
+
 test("a hidden photo whose name is taken gets a number", async (t) => {
   await family.put("/lake/twin.jpg", placeAt("2018:01:01 12:00:00"));
   await family.put("/pond/twin.jpg", placeAt("2018:01:02 12:00:00"));

@@ -39,17 +39,15 @@ function heading(page: Page, name: string): Promise<void> {
   return page.getByRole("heading", { level: 1, name }).waitFor();
 }
 
-test("released addresses keep their routes", () => {
+test("each address leads to its page", () => {
   for (const [page, { hash }] of Object.entries(SCREENS)) assert.equal(parse(hash).page, page);
-  for (const root of ["#/files", "#/capsules"]) {
-    assert.deepEqual(parse(root), { page: "folder", folder: "/", after: null });
-    assert.deepEqual(parse(`${root}/a/?after=/a/b`), {
-      page: "folder",
-      folder: "/a/",
-      after: "/a/b",
-    });
-    assert.deepEqual(parse(`${root}/a%20b`), { page: "capsule", path: "/a b" });
-  }
+  assert.deepEqual(parse("#/files"), { page: "folder", folder: "/", after: null });
+  assert.deepEqual(parse("#/files/a/?after=/a/b"), {
+    page: "folder",
+    folder: "/a/",
+    after: "/a/b",
+  });
+  assert.deepEqual(parse("#/files/a%20b"), { page: "capsule", path: "/a b" });
 });
 
 for (const viewer of ["owner", "member"] as const) {

@@ -46,12 +46,9 @@ test("addresses lead to pages and back", () => {
   }
 });
 
-test("a file has the same page at its released address", () => {
+test("the address of a file leads to its page", () => {
   assert.equal(to.capsule("/photos/a.jpg"), "#/files/photos/a.jpg");
-  for (const start of ["#/files", "#/capsules"]) {
-    assert.deepEqual(parse(`${start}/photos/a.jpg`), { page: "capsule", path: "/photos/a.jpg" });
-    assert.deepEqual(parse(start), { page: "folder", folder: "/", after: null });
-  }
+  assert.deepEqual(parse("#/files/photos/a.jpg"), { page: "capsule", path: "/photos/a.jpg" });
 });
 
 test("what machines measure is housekeeping, and what a person writes beside it is not", () => {

@@ -65,7 +65,6 @@ echo "all $(wc -l </tmp/acknowledged) acknowledged writes are there"
 althing log verify
 
 step "a job runs in a cgroup of its own"
-althing semantics 2
 althing role add worker "worker@$(hostname)"
 says /althing.service/ althing job submit where --wait
 says memory cat /sys/fs/cgroup/system.slice/althing.service/cgroup.subtree_control

@@ -3,7 +3,6 @@
 use crate::{Result, command::run, tools};
 use std::{
     env,
-    ffi::OsStr,
     fs::{self, File},
     io,
     path::{Path, PathBuf},
@@ -33,12 +32,7 @@ pub(crate) fn target_dir() -> PathBuf {
 
 /// Returns a cargo command for the checkout, with Node.js in `PATH` for the web UI's build script.
 pub(crate) fn cargo() -> Command {
-    cargo_at(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
-}
-
-/// Like [`cargo`], but with the given cargo executable.
-pub(crate) fn cargo_at(program: impl AsRef<OsStr>) -> Command {
-    let mut cargo = Command::new(program);
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.current_dir(root()).env("PATH", tools::path());
     // Clear variables inherited from cargo. ring's build script tracks them, so alternating between `cargo xtask` and
     // plain `cargo` would rebuild ring and its dependents.

@@ -1,25 +1,12 @@
 //! Cross-compilation, and running the result under an emulator.
-//!
-//! The build needs a standard library for the target. The first of these that works is taken:
-//!
-//! 1. the user's own toolchain, when it has the target;
-//! 2. that toolchain after `rustup target add`, if rustup is installed;
-//! 3. Debian's packages, which ship the library as source, so it is built too.
 
 use crate::{
     Result,
-    checkout::{cargo, cargo_at, root},
-    command::{run, works},
-    tools::debian,
+    checkout::cargo,
+    command::works,
+    tools::{debian, rust},
 };
-use std::{
-    env, fs,
-    path::{Path, PathBuf},
-    process::Command,
-};
-
-/// Debian packages for the Rust toolchain and standard library source.
-const RUST_PACKAGES: [&str; 3] = ["rustc-web", "cargo-web", "rust-web-src"];
+use std::{env, path::Path, process::Command};
 
 /// A supported CPU architecture.
 #[derive(Clone, Copy)]
@@ -95,7 +82,8 @@ impl Processor {
         let target = self.target();
         let linker = format!("CARGO_TARGET_{}_LINKER", target.to_uppercase().replace('-', "_"));
         let compiler = format!("CC_{}", target.replace('-', "_"));
-        let mut cargo = toolchain(&target)?;
+        rust::provide_target(&target)?;
+        let mut cargo = cargo();
         cargo.args([command, "--locked", "--target", &target, "--target-dir"]).arg(dir);
         for variable in [linker, compiler] {
             if env::var_os(&variable).is_none() {
@@ -114,46 +102,6 @@ impl Processor {
         }
         provide(&self.packages, &format!("put {linker} and {emulator} into the path"))
     }
-}
-
-/// Finds a toolchain that has or can build the standard library for `target`.
-fn toolchain(target: &str) -> Result<Command> {
-    if has_target(target) {
-        return Ok(cargo());
-    }
-    if works(Command::new("rustup").arg("--version")) {
-        eprintln!("adding the target {target} to the toolchain, with rustup");
-        // Ignore a failure: Debian's archive may be reachable even if rustup's server is not.
-        run(Command::new("rustup").args(["target", "add", target])).ok();
-        if has_target(target) {
-            return Ok(cargo());
-        }
-    }
-    provide(&RUST_PACKAGES, &format!("`rustup target add {target}`"))?;
-    eprintln!("using Debian's {}", RUST_PACKAGES.join(", "));
-    // Use full paths, because the short names could resolve to rustup.
-    let mut cargo = cargo_at("/usr/bin/cargo");
-    cargo
-        .args(["-Z", "build-std=std,panic_abort"])
-        .env_remove("RUSTUP_TOOLCHAIN")
-        .env("RUSTC", "/usr/bin/rustc")
-        .env("RUSTC_BOOTSTRAP", "1");
-    Ok(cargo)
-}
-
-/// Whether the current toolchain has a standard library for `target`.
-fn has_target(target: &str) -> bool {
-    let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
-    let mut rustc = Command::new(rustc);
-    rustc.args(["--print", "target-libdir", "--target", target]).current_dir(root());
-    let Ok(output) = rustc.output() else { return false };
-    let dir = PathBuf::from(String::from_utf8_lossy(&output.stdout).trim());
-    // The directory may be there without the library.
-    fs::read_dir(dir).is_ok_and(|mut files| {
-        files.any(|file| {
-            file.is_ok_and(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
-        })
-    })
 }
 
 /// Installs any missing Debian packages.

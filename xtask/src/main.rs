@@ -56,8 +56,8 @@ Usage: cargo xtask COMMAND
   fuzz [TARGET]... [--seconds N]
                   runs libFuzzer on the parsers imap, readings, s3, peers and backup, for 600 s each
                   by default; the inputs and the finds stay in target/fuzz
-  soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]
-                  runs three nodes under kills, full disks, clock jumps and upgrades, for an hour by
+  soak [--minutes N] [--seed N] [--binary FILE]
+                  runs three nodes under kills, full disks, clock jumps and restarts, for an hour by
                   default, and then counts everything that was acknowledged
   test-arm [--all]
                   runs the logs of the corpus for aarch64 under an emulator, and compares each entry
@@ -66,8 +66,8 @@ Usage: cargo xtask COMMAND
                   as root: boots Debian for arm64 with 512 MB under an emulator, and runs the package
                   of `dist aarch64` there as a spoke and as a voter; a step may take 900 s by default
   test-assistant  installs Home Assistant, which must find the sensors of a node through mosquitto
-  test-upgrade    builds each released version in target/released, and moves their realms
-                  over to this version while clients write";
+  test-upgrade    builds the last two releases in target/released, and upgrades their realms to
+                  this version: one machine at a time under writes, and all at once";
 
 fn main() -> ExitCode {
     let mut args = env::args_os().skip(1);

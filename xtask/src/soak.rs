@@ -6,14 +6,14 @@ use crate::{
     Result,
     checkout::{cargo, debug_althing, root},
     command::run,
-    guests, upgrade,
+    guests,
 };
 use std::{
     ffi::{OsStr, OsString},
     path::PathBuf,
 };
 
-const USAGE: &str = "cargo xtask soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]";
+const USAGE: &str = "cargo xtask soak [--minutes N] [--seed N] [--binary FILE]";
 const MINUTES_DEFAULT: u64 = 60;
 /// Maximum duration, because the nodes' in-memory disks grow throughout the run.
 const MINUTES_MAX: u64 = 24 * 60;
@@ -23,7 +23,6 @@ struct Flags {
     minutes: Option<u64>,
     seed: Option<u64>,
     binary: Option<PathBuf>,
-    released: Option<PathBuf>,
 }
 
 /// Builds the binary and the guests, and runs the soak.
@@ -45,8 +44,7 @@ pub(crate) fn run_soak(args: &[OsString]) -> Result<()> {
     .env("ALTHING_SOAK_MINUTES", flags.minutes.unwrap_or(MINUTES_DEFAULT).to_string())
     .env("ALTHING_SOAK_LOGS", &logs)
     .envs(flags.seed.map(|seed| ("ALTHING_FAULT_SEED", seed.to_string())))
-    .envs(flags.binary.map(|binary| ("ALTHING_SOAK_BINARY", binary)))
-    .envs(flags.released.or_else(upgrade::built_release).map(|it| ("ALTHING_RELEASED", it)));
+    .envs(flags.binary.map(|binary| ("ALTHING_SOAK_BINARY", binary)));
     run(&mut test)
         .map_err(|error| format!("{error}; the logs of the nodes are in {}", logs.display()))
 }
@@ -62,7 +60,6 @@ impl Flags {
                 "--minutes" => flags.minutes = Some(number(&flag, value()?, MINUTES_MAX)?),
                 "--seed" => flags.seed = Some(number(&flag, value()?, u64::MAX)?),
                 "--binary" => flags.binary = Some(file(&flag, value()?)?),
-                "--released" => flags.released = Some(file(&flag, value()?)?),
                 _ => return Err(format!("{flag}: is no flag of soak")),
             }
         }
@@ -98,7 +95,7 @@ mod tests {
             ("--minutes 1441", "--minutes 1441: wants a whole number from 0 to 1440"),
             ("--minutes 1h", "--minutes 1h: wants a whole number"),
             ("--seed", "--seed: wants a value"),
-            ("--released /", "--released /: is no file"),
+            ("--binary /", "--binary /: is no file"),
             ("60", "60: is no flag"),
         ] {
             assert!(parse(line).is_err_and(|error| error.starts_with(words)), "{line}");

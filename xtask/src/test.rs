@@ -19,7 +19,6 @@ mod queue;
 mod report;
 mod runner;
 mod s3;
-mod semver;
 mod sources;
 mod steps;
 mod suite;

@@ -32,8 +32,10 @@ pub(crate) struct Tool {
 
 pub(crate) const NODE: Tool = Tool { name: "Node.js", provide: node::provide };
 pub(crate) const PYTHON: Tool = Tool { name: "Python", provide: python::provide };
-pub(crate) const RUST_WASM: Tool =
-    Tool { name: "Rust for WebAssembly", provide: rust::provide_wasm };
+pub(crate) const RUST_WASM: Tool = Tool {
+    name: "Rust for WebAssembly",
+    provide: || rust::provide_target("wasm32-unknown-unknown"),
+};
 pub(crate) const RUST_WASI: Tool =
     Tool { name: "Rust for WASI 0.2", provide: || rust::provide_target("wasm32-wasip2") };
 pub(crate) const NEXTEST: Tool = Tool { name: "nextest", provide: rust::provide_nextest };

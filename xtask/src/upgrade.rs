@@ -1,7 +1,7 @@
-//! `cargo xtask test-upgrade`: tests each released binary in a realm with the current one.
+//! `cargo xtask test-upgrade`: upgrades realms of released binaries to the current one.
 //!
-//! The tests are in `crates/cli/tests/faults/upgrade.rs` and its submodules. The slow tier skips them, because they
-//! need a full build of each release.
+//! The tests are in `crates/cli/tests/faults/upgrade/`. The slow tier skips them, because they need a full build of
+//! each release.
 
 use crate::{
     Result,
@@ -14,26 +14,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
-const FIRST_RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
-pub(crate) const LAST_RELEASE: &str = "5662a800f3eb12ec97ef63c731487054a44925ce";
-/// Each release's commit, and the environment variable that passes its binary to the tests.
-const RELEASES: [(&str, &str); 4] = [
-    (FIRST_RELEASE, "ALTHING_RELEASED"),
-    ("34baeae3cf3f62c1ff35c548bd3743539e8fd51e", "ALTHING_RELEASED_34BAEAE"),
-    ("5919ea28f86e4729cff78ab361ea39b88a92486f", "ALTHING_RELEASED_5919EA28"),
-    (LAST_RELEASE, "ALTHING_RELEASED_5662A800"),
+/// The commit of each release that the tests run, and the environment variable that passes its binary to them. Only the
+/// previous release may share a cluster with this version.
+const RELEASES: [(&str, &str); 2] = [
+    ("14e018d78c76223343413fdec02bbc43840894d1", "ALTHING_PREVIOUS_RELEASE"),
+    ("5662a800f3eb12ec97ef63c731487054a44925ce", "ALTHING_OLDER_RELEASE"),
 ];
 /// Length of the abbreviated commit hash that names a binary's folder.
 const NAME_DIGITS: usize = 7;
-/// The settings of the newest release, for all of them. Releases share a compiled dependency only if these are equal.
-const PROFILE: [&str; 6] = [
-    "profile.dev.debug=false",
-    "profile.dev.incremental=false",
-    "profile.dev.lto=false",
-    r#"profile.dev.package."*".opt-level=1"#,
-    r#"profile.dev.package."*".debug-assertions=false"#,
-    r#"profile.dev.package."*".overflow-checks=false"#,
-];
 
 fn folder() -> PathBuf {
     root().join("target/released")
@@ -43,14 +31,9 @@ fn binary(commit: &str) -> PathBuf {
     folder().join(&commit[..NAME_DIGITS]).join("althing")
 }
 
-/// The binary of the first release, if an earlier run has built it.
-pub(crate) fn built_release() -> Option<PathBuf> {
-    Some(binary(FIRST_RELEASE)).filter(|binary| binary.is_file())
-}
-
 /// Builds all binaries, and runs the tests.
 pub(crate) fn test() -> Result<()> {
-    for (commit, _) in RELEASES.into_iter().rev() {
+    for (commit, _) in RELEASES {
         if !binary(commit).is_file() {
             build(commit)?;
         }
@@ -99,10 +82,8 @@ fn build(commit: &str) -> Result<()> {
     run(cargo()
         .current_dir(&sources.path)
         .args(["build", "--locked", "--package", "althing-cli"])
-        .args(PROFILE.into_iter().flat_map(|setting| ["--config", setting]))
         .arg("--target-dir")
         .arg(&target)
-        .env("RUSTFLAGS", "-Clto=off")
         .env("CARGO_INCREMENTAL", "0"))?;
     move_file(&target.join("debug/althing"), &binary(commit))
 }

@@ -118,7 +118,7 @@ class Queries:
         return self._call("query:automation.try.v1", input, read)
 
     def backup_status(self, input: types.QueryBackupStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryBackupStatusV1Output:
-        """Shows the last good backup of the realm, and the state of the schedule. Requires the grant sys/status."""
+        """Shows the last good backup of the realm, and its schedule. Requires the grant sys/status."""
         return self._call("query:backup.status.v1", input, read)
 
     def blob_stat(self, input: types.QueryBlobStatV1Input, read: Read = "linearizable") -> types.QueryBlobStatV1Output:
@@ -373,6 +373,10 @@ class Queries:
         """Lists the names that this node knows for public keys. Requires the grant sys/status."""
         return self._call("query:name.list.v1", input, read)
 
+    def node_entrance(self, input: types.QueryNodeEntranceV1Input | None = None, read: Read = "linearizable") -> types.QueryNodeEntranceV1Output:
+        """Says whether the realm is closed after a restore, and who gets in when it is open. Requires the grant sys/grants."""
+        return self._call("query:node.entrance.v1", input, read)
+
     def node_ping(self, input: types.QueryNodePingV1Input | None = None, read: Read = "linearizable") -> types.QueryNodePingV1Output:
         """Repeats a text, and names the caller's key and the node's version. Requires no grant."""
         return self._call("query:node.ping.v1", input, read)
@@ -389,6 +393,14 @@ class Queries:
         """Lists the caller's device passwords, or everybody's for an owner, without their secrets. Requires no grant."""
         return self._call("query:password.list.v1", input, read)
 
+    def person_estate(self, input: types.QueryPersonEstateV1Input, read: Read = "linearizable") -> types.QueryPersonEstateV1Output:
+        """Names what a person would leave behind. Requires the grant sys/grant."""
+        return self._call("query:person.estate.v1", input, read)
+
+    def person_list(self, input: types.QueryPersonListV1Input | None = None, read: Read = "linearizable") -> types.QueryPersonListV1Output:
+        """Lists the caller with their devices, and with sys/grants everybody else. Requires no grant."""
+        return self._call("query:person.list.v1", input, read)
+
     def placement_test(self, input: types.QueryPlacementTestV1Input, read: Read = "linearizable") -> types.QueryPlacementTestV1Output:
         """Runs an uploaded placement program on a page of files. Also requires sys/list and sys/members. Requires the grant sys/stage."""
         return self._call("query:placement.test.v1", input, read)
@@ -400,6 +412,10 @@ class Queries:
     def policy_list(self, input: types.QueryPolicyListV1Input | None = None, read: Read = "linearizable") -> types.QueryPolicyListV1Output:
         """Lists all policies. Requires the grant sys/list at /.althing/policies."""
         return self._call("query:policy.list.v1", input, read)
+
+    def private_list(self, input: types.QueryPrivateListV1Input | None = None, read: Read = "linearizable") -> types.QueryPrivateListV1Output:
+        """Lists the private folders and their holders. Requires the grant sys/grants."""
+        return self._call("query:private.list.v1", input, read)
 
     def program_describe(self, input: types.QueryProgramDescribeV1Input, read: Read = "linearizable") -> types.QueryProgramDescribeV1Output:
         """Describes what a program accepts: calls and queries of a contract, or messages of actors. Requires the grant sys/programs."""
@@ -613,7 +629,7 @@ class Actions:
         return self._call("action:alarm.remove.v1", input)
 
     def alarm_set(self, input: types.ActionAlarmSetV1Input) -> types.ActionAlarmSetV1Output:
-        """Sets an alarm on a series or on problems, or replaces its rule. Also requires the grant to read what it watches. Requires the grant sys/alarm at the path that the input gives (name)."""
+        """Sets an alarm on a series or on problems, or changes the named fields of its rule. Also requires the grant to read what it watches. Requires the grant sys/alarm at the path that the input gives (name)."""
         return self._call("action:alarm.set.v1", input)
 
     def alarm_try(self, input: types.ActionAlarmTryV1Input) -> types.ActionAlarmTryV1Output:
@@ -629,20 +645,32 @@ class Actions:
         return self._call("action:app.sign_out.v1", input)
 
     def automation_pause(self, input: types.ActionAutomationPauseV1Input) -> types.ActionAutomationPauseV1Output:
-        """Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name)."""
+        """Pauses or resumes an automation. A device that only it holds returns to its safe state. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.pause.v1", input)
 
     def automation_remove(self, input: types.ActionAutomationRemoveV1Input) -> types.ActionAutomationRemoveV1Output:
-        """Removes an automation, and revokes its grants. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name)."""
+        """Removes an automation, and revokes its grants. A device that only it holds returns to its safe state. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.remove.v1", input)
 
     def automation_set(self, input: types.ActionAutomationSetV1Input) -> types.ActionAutomationSetV1Output:
-        """Creates or replaces an automation. Also requires the grants to read its series and to run its actions. Requires the grant sys/automation at the path that the input gives (name)."""
+        """Creates an automation, or changes the named fields of its rule. Also requires the grants to read its series and to run its actions. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.set.v1", input)
+
+    def backup_request(self, input: types.ActionBackupRequestV1Input | None = None) -> types.ActionBackupRequestV1Output:
+        """Asks the machine that runs the schedule for a backup now, and does not wait for it. Requires the grant sys/snapshot."""
+        return self._call("action:backup.request.v1", input)
+
+    def backup_schedule(self, input: types.ActionBackupScheduleV1Input | None = None) -> types.ActionBackupScheduleV1Output:
+        """Sets or changes the backup schedule of the house. Requires the grant sys/put at /.althing."""
+        return self._call("action:backup.schedule.v1", input)
 
     def backup_take(self, input: types.ActionBackupTakeV1Input | None = None) -> types.ActionBackupTakeV1Output:
         """Writes a backup of the realm to a file or folder on this node's machine, or to a bucket. Requires the grant sys/snapshot."""
         return self._call("action:backup.take.v1", input)
+
+    def backup_unschedule(self, input: types.ActionBackupUnscheduleV1Input | None = None) -> types.ActionBackupUnscheduleV1Output:
+        """Ends the backup schedule. The backups stay. Requires the grant sys/put at /.althing."""
+        return self._call("action:backup.unschedule.v1", input)
 
     def blob_put(self, input: types.ActionBlobPutV1Input) -> types.ActionBlobPutV1Output:
         """Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Requires the grant sys/blob_put."""
@@ -808,9 +836,17 @@ class Actions:
         """Lets a subject use a method of a program, at a path and below it. Requires the grant sys/grant."""
         return self._call("action:grant.add.v1", input)
 
+    def grant_move(self, input: types.ActionGrantMoveV1Input) -> types.ActionGrantMoveV1Output:
+        """Moves the grants, roles and programs of a key to another, unless that could lock you out. It requires sys/grants, sys/status, sys/programs and the grants for these changes too. Requires the grant sys/grant."""
+        return self._call("action:grant.move.v1", input)
+
     def grant_revoke(self, input: types.ActionGrantRevokeV1Input) -> types.ActionGrantRevokeV1Output:
         """Removes a grant. Requires the grant sys/revoke."""
         return self._call("action:grant.revoke.v1", input)
+
+    def grant_revoke_all(self, input: types.ActionGrantRevokeAllV1Input) -> types.ActionGrantRevokeAllV1Output:
+        """Revokes all grants and roles of a key, unless that could lock you out, and gives its programs to a founder. It requires sys/grants, sys/status, sys/programs and sys/role_remove too. Requires the grant sys/revoke."""
+        return self._call("action:grant.revoke_all.v1", input)
 
     def hook_create(self, input: types.ActionHookCreateV1Input) -> types.ActionHookCreateV1Output:
         """Makes a secret address at which an app takes webhooks. It is shown only once. Requires the grant sys/put at /.althing/hooks/."""
@@ -831,6 +867,10 @@ class Actions:
     def instruction_submit(self, input: types.ActionInstructionSubmitV1Input) -> types.ActionInstructionSubmitV1Output:
         """Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Requires the grant {program}/{method} at the path that the input gives (args, as the program says)."""
         return self._call("action:instruction.submit.v1", input)
+
+    def invitation_add(self, input: types.ActionInvitationAddV1Input | None = None) -> types.ActionInvitationAddV1Output:
+        """Invites one machine, and returns its join token. Making it an owner requires sys/grant too. Requires the grant sys/member_invite."""
+        return self._call("action:invitation.add.v1", input)
 
     def jobs_cancel(self, input: types.ActionJobsCancelV1Input) -> types.ActionJobsCancelV1Output:
         """Cancels an open job, or dismisses a dead letter. Requires the grant sys/jobs.cancel."""
@@ -861,7 +901,7 @@ class Actions:
         return self._call("action:jobs.retry_many.v1", input)
 
     def jobs_schedule(self, input: types.ActionJobsScheduleV1Input) -> types.ActionJobsScheduleV1Output:
-        """Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Requires the grant sys/jobs.schedule at the path that the input gives (name)."""
+        """Creates a schedule, or changes the given fields. The caller also needs the grants to dispatch its jobs. Requires the grant sys/jobs.schedule at the path that the input gives (name)."""
         return self._call("action:jobs.schedule.v1", input)
 
     def jobs_unschedule(self, input: types.ActionJobsUnscheduleV1Input) -> types.ActionJobsUnscheduleV1Output:
@@ -913,7 +953,7 @@ class Actions:
         return self._call("action:leases.renew.v1", input)
 
     def mail_connect(self, input: types.ActionMailConnectV1Input) -> types.ActionMailConnectV1Output:
-        """Has one node follow an IMAP mailbox from now on. Replaces an account of that name. Requires the grant sys/put at /.althing/mail/ACCOUNT."""
+        """Has one node follow an IMAP mailbox from now on. For a connected one, changes the given fields. Requires the grant sys/put at /.althing/mail/ACCOUNT."""
         return self._call("action:mail.connect.v1", input)
 
     def mail_disconnect(self, input: types.ActionMailDisconnectV1Input) -> types.ActionMailDisconnectV1Output:
@@ -941,7 +981,7 @@ class Actions:
         return self._call("action:member.invite.v1", input)
 
     def member_remove(self, input: types.ActionMemberRemoveV1Input) -> types.ActionMemberRemoveV1Output:
-        """Removes a member permanently, once the others have its files. Repeat it while the cause is `handing-over`. Requires the grant sys/member_remove."""
+        """Removes a member permanently, once the others have its files, and ends its grants. Repeat it while the cause is `handing-over`. Requires the grant sys/member_remove."""
         return self._call("action:member.remove.v1", input)
 
     def member_set(self, input: types.ActionMemberSetV1Input) -> types.ActionMemberSetV1Output:
@@ -961,7 +1001,7 @@ class Actions:
         return self._call("action:models.remove.v1", input)
 
     def mqtt_add(self, input: types.ActionMqttAddV1Input) -> types.ActionMqttAddV1Output:
-        """Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Replaces an input of that name. Requires the grant sys/put at /.althing/mqtt/inputs/NAME."""
+        """Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Changes only the named fields. Requires the grant sys/put at /.althing/mqtt/inputs/NAME."""
         return self._call("action:mqtt.add.v1", input)
 
     def mqtt_off(self, input: types.ActionMqttOffV1Input | None = None) -> types.ActionMqttOffV1Output:
@@ -976,8 +1016,8 @@ class Actions:
         """Removes an input. The history of its series stays. Requires the grant sys/delete at /.althing/mqtt/inputs/NAME."""
         return self._call("action:mqtt.remove.v1", input)
 
-    def mqtt_set(self, input: types.ActionMqttSetV1Input) -> types.ActionMqttSetV1Output:
-        """Sets the MQTT broker that receives all readings of the realm. Replaces all earlier settings. Requires the grant sys/put at /.althing/mqtt/broker."""
+    def mqtt_set(self, input: types.ActionMqttSetV1Input | None = None) -> types.ActionMqttSetV1Output:
+        """Sets the MQTT broker that receives all readings of the realm. Changes only the named fields. Requires the grant sys/put at /.althing/mqtt/broker."""
         return self._call("action:mqtt.set.v1", input)
 
     def node_accept_clock(self, input: types.ActionNodeAcceptClockV1Input | None = None) -> types.ActionNodeAcceptClockV1Output:
@@ -988,9 +1028,17 @@ class Actions:
         """Ends this node's membership, once the others have its files. Repeat it while the cause is `handing-over`. Requires the grant node/leave."""
         return self._call("action:node.leave.v1", input)
 
+    def node_open(self, input: types.ActionNodeOpenV1Input | None = None) -> types.ActionNodeOpenV1Output:
+        """Opens a restored or recovered realm: people get in, and devices, mail and notices go on. Requires the grant sys/grant."""
+        return self._call("action:node.open.v1", input)
+
     def node_proceed(self, input: types.ActionNodeProceedV1Input | None = None) -> types.ActionNodeProceedV1Output:
         """Lets the running members go on without those that may have later writes. Only for the caller local. Requires the grant node/proceed."""
         return self._call("action:node.proceed.v1", input)
+
+    def node_salvaged(self, input: types.ActionNodeSalvagedV1Input | None = None) -> types.ActionNodeSalvagedV1Output:
+        """Ends the reminder of a state that a restore has replaced, if the realm has all its files again, or if you discard them. Only for the caller local. Requires the grant sys/status."""
+        return self._call("action:node.salvaged.v1", input)
 
     def package_install(self, input: types.ActionPackageInstallV1Input) -> types.ActionPackageInstallV1Output:
         """Starts to install a package that ships with the node's binary. An extension is only staged. Requires the grant sys/put at /.althing."""
@@ -1004,6 +1052,26 @@ class Actions:
         """Revokes a device's password at every member. Only an owner may revoke another person's. Requires no grant."""
         return self._call("action:password.revoke.v1", input)
 
+    def person_add(self, input: types.ActionPersonAddV1Input) -> types.ActionPersonAddV1Output:
+        """Adds a person with a new id, a first token and a private folder. It requires sys/grants and sys/role_add too. Requires the grant sys/grant."""
+        return self._call("action:person.add.v1", input)
+
+    def person_add_device(self, input: types.ActionPersonAddDeviceV1Input) -> types.ActionPersonAddDeviceV1Output:
+        """Makes a token for one more device of the caller. Only an owner may name somebody else. Requires no grant."""
+        return self._call("action:person.add_device.v1", input)
+
+    def person_home(self, input: types.ActionPersonHomeV1Input | None = None) -> types.ActionPersonHomeV1Output:
+        """Gives a person who has none a private folder. Only an owner may name somebody else. Requires no grant."""
+        return self._call("action:person.home.v1", input)
+
+    def person_remove(self, input: types.ActionPersonRemoveV1Input) -> types.ActionPersonRemoveV1Output:
+        """Ends a person's access on all their devices. It requires sys/revoke and sys/role_remove too. Requires the grant sys/grant."""
+        return self._call("action:person.remove.v1", input)
+
+    def person_sign_out(self, input: types.ActionPersonSignOutV1Input) -> types.ActionPersonSignOutV1Output:
+        """Ends one device of the caller on every member. Only an owner may name somebody else. Requires no grant."""
+        return self._call("action:person.sign_out.v1", input)
+
     def plugin_page(self, input: types.ActionPluginPageV1Input) -> types.ActionPluginPageV1Output:
         """Renders the page of a plugin, and returns a single-use address for showing it in a browser frame. Requires the grant sys/status."""
         return self._call("action:plugin.page.v1", input)
@@ -1013,12 +1081,28 @@ class Actions:
         return self._call("action:policy.remove.v1", input)
 
     def policy_set(self, input: types.ActionPolicySetV1Input) -> types.ActionPolicySetV1Output:
-        """Sets the policy of a prefix, and pins its modules. Requires the grant sys/put at /.althing."""
+        """Changes the named fields of the policy of a prefix, and pins its modules. Requires the grant sys/put at /.althing."""
         return self._call("action:policy.set.v1", input)
 
     def policy_test(self, input: types.ActionPolicyTestV1Input) -> types.ActionPolicyTestV1Output:
         """Shows the changes that a policy would make. The policy is not set. Requires the grant sys/put at /.althing."""
         return self._call("action:policy.test.v1", input)
+
+    def private_add(self, input: types.ActionPrivateAddV1Input) -> types.ActionPrivateAddV1Output:
+        """Makes a folder private, or gives a private one more holders. It requires sys/grants too. Requires the grant sys/grant."""
+        return self._call("action:private.add.v1", input)
+
+    def private_keep(self, input: types.ActionPrivateKeepV1Input) -> types.ActionPrivateKeepV1Output:
+        """Keeps the paths of some exclusive grants private after these end. It requires sys/grants too. Requires the grant sys/grant."""
+        return self._call("action:private.keep.v1", input)
+
+    def private_open(self, input: types.ActionPrivateOpenV1Input) -> types.ActionPrivateOpenV1Output:
+        """Lets the grants for parent folders apply in a private folder again. It requires sys/grants and sys/revoke too. Requires the grant sys/grant."""
+        return self._call("action:private.open.v1", input)
+
+    def private_remove(self, input: types.ActionPrivateRemoveV1Input) -> types.ActionPrivateRemoveV1Output:
+        """Takes a folder from one holder. The folder stays private. It requires sys/grants too. Requires the grant sys/revoke."""
+        return self._call("action:private.remove.v1", input)
 
     def program_activate(self, input: types.ActionProgramActivateV1Input) -> types.ActionProgramActivateV1Output:
         """Switches a program to its staged image, from this entry on. Requires the grant sys/activate at the path that the input gives (program)."""
@@ -1057,8 +1141,16 @@ class Actions:
         return self._call("action:readings.import.v1", input)
 
     def readings_keep(self, input: types.ActionReadingsKeepV1Input | None = None) -> types.ActionReadingsKeepV1Output:
-        """Sets how many days the history of readings is kept. Requires the grant sys/put."""
+        """Changes how many days the history of readings is kept. Omitted periods stay as they are. Requires the grant sys/put."""
         return self._call("action:readings.keep.v1", input)
+
+    def recovery_adopt(self, input: types.ActionRecoveryAdoptV1Input) -> types.ActionRecoveryAdoptV1Output:
+        """Makes a key the recovery key of a realm that has none. That key may do everything. Requires the grant sys/grant."""
+        return self._call("action:recovery.adopt.v1", input)
+
+    def recovery_draft(self, input: types.ActionRecoveryDraftV1Input | None = None) -> types.ActionRecoveryDraftV1Output:
+        """Makes the words of a recovery key. They become valid once action:recovery.adopt.v1 has their key. Requires the grant sys/grant."""
+        return self._call("action:recovery.draft.v1", input)
 
     def role_add(self, input: types.ActionRoleAddV1Input) -> types.ActionRoleAddV1Output:
         """Gives a key a role, and with it all grants of the role. Requires the grant sys/role_add."""
@@ -1097,7 +1189,7 @@ class Actions:
         return self._call("action:switch.demand.v1", input)
 
     def switch_release(self, input: types.ActionSwitchReleaseV1Input) -> types.ActionSwitchReleaseV1Output:
-        """Ends a change by hand, so that the rules of a device take over. Requires the grant sys/status and mqtt.publish."""
+        """Ends a change by hand, so that the rules of a device take over, or else its safe state. Requires the grant sys/status and mqtt.publish."""
         return self._call("action:switch.release.v1", input)
 
     def switch_turn(self, input: types.ActionSwitchTurnV1Input) -> types.ActionSwitchTurnV1Output:
@@ -1117,7 +1209,7 @@ class Actions:
         return self._call("action:token.create.v1", input)
 
     def token_issue(self, input: types.ActionTokenIssueV1Input) -> types.ActionTokenIssueV1Output:
-        """Makes a token that every node accepts. It requires sys/grants and sys/grant too. Requires the grant sys/role_add."""
+        """Makes a token that every node accepts. Giving it grants requires sys/grant too, and copying a role's requires sys/grants. Requires the grant sys/role_add."""
         return self._call("action:token.issue.v1", input)
 
     def token_revoke(self, input: types.ActionTokenRevokeV1Input) -> types.ActionTokenRevokeV1Output:

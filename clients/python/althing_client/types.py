@@ -63,6 +63,19 @@ class ActorDescription(TypedDict):
     """The log index at which the read was served."""
 
 
+class ActorDifference(TypedDict):
+    """A step whose replay differs from its record."""
+
+    recorded: str
+    """The field's value in the history."""
+    replayed: str
+    """The field's value in the replay."""
+    step: int
+    """The step that differs."""
+    what: str
+    """The field of the step that differs."""
+
+
 class ActorHistoryInput(TypedDict):
     """Selects a page of an actor's history."""
 
@@ -557,6 +570,43 @@ class BackupSchedule(TypedDict):
     """The last attempt's error and how to fix it, separated by a semicolon. Absent after a success."""
 
 
+class BackupScheduleInput(TypedDict):
+    """A new schedule, or a change of the stored one."""
+
+    access_key: NotRequired[str | None]
+    """The access key id of the bucket. Default: the stored one."""
+    at: NotRequired[str]
+    """The time of day, like `03:00`. If it is empty, the interval counts from the last backup."""
+    capsules: NotRequired[bool]
+    """Whether the backups hold the contents of files."""
+    endpoint: NotRequired[str]
+    """The server of the bucket, like `https://s3.example.org`."""
+    interval: NotRequired[str]
+    """The time from one backup to the next, like `24h`."""
+    keep_daily: NotRequired[int]
+    """For how many days to keep each day's last backup."""
+    keep_last: NotRequired[int]
+    """How many of the newest backups to keep."""
+    keep_weekly: NotRequired[int]
+    """For how many weeks to keep each week's last backup."""
+    member: NotRequired[int]
+    """The id of the member that takes the backups. At first, the one that was asked."""
+    region: NotRequired[str]
+    """The region of the bucket."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the setting still has this revision. Empty if it must not exist yet."""
+    secret_key: NotRequired[str | None]
+    """The secret access key of the bucket, which is sealed with the realm keys. Default: the stored one."""
+    to: NotRequired[str]
+    """A folder on the machine `member`, or `s3://BUCKET/FOLDER`."""
+    unencrypted: NotRequired[bool]
+    """Whether to back up in the clear while the realm has no recovery key."""
+    zone: NotRequired[str]
+    """The time zone of `at`. Empty for that of the machine."""
+
+
 class BeepInput(TypedDict):
     """A sound for the buzzer."""
 
@@ -621,6 +671,8 @@ class BytesShown(TypedDict):
     """The bytes in base64, if they are not readable text."""
     bytes: int
     """Total number of bytes."""
+    offset: NotRequired[int]
+    """How many bytes precede those shown. They are the same in the old and the new value."""
     text: NotRequired[str | None]
     """The bytes as text, if readable."""
 
@@ -872,30 +924,6 @@ class CapsuleUploadInput(TypedDict):
     """The name that the caller gave the upload."""
 
 
-class ChangeShown(TypedDict):
-    """A key that was written."""
-
-    key: BytesShown
-    """The key."""
-    keyspace: str
-    """The keyspace, which belongs to a program or to the state machine itself."""
-    new: NotRequired[BytesShown | None]
-    """The new value. Absent if the key was deleted."""
-    old: NotRequired[BytesShown | None]
-    """The previous value. Absent if the key did not exist."""
-
-
-class Changed(TypedDict):
-    """An entry after a change."""
-
-    id: str
-    """The UUID."""
-    index: int
-    """Index of the log entry that made the change."""
-    path: str
-    """The final path, which may have a numeric suffix added by `on_conflict`."""
-
-
 class Checked(TypedDict):
     """Verification results for one node. Empty if the node stores no chunks."""
 
@@ -957,6 +985,15 @@ class ClassifyInput(TypedDict):
     """The text, up to 256 KiB."""
 
 
+class ClearPlace(TypedDict):
+    """A file or folder with backups that anybody can read."""
+
+    member: int
+    """The id of the member on whose machine it is."""
+    to: str
+    """Its path."""
+
+
 class ClockAccepted(TypedDict):
     """The result of confirming this machine's clock."""
 
@@ -969,6 +1006,10 @@ class CloseInput(TypedDict):
 
     session: int
     """The session id, as listed by query:session.list.v1."""
+
+
+ClosedBy: TypeAlias = Literal['restore', 'drill']
+"""Why a realm is closed."""
 
 
 class Collected(TypedDict):
@@ -1262,6 +1303,15 @@ class Device(TypedDict):
     """Its name."""
 
 
+class DeviceAdded(TypedDict):
+    """A new device."""
+
+    key: str
+    """Its public key."""
+    token: str
+    """Its token. It is shown only once."""
+
+
 class DeviceDemanded(TypedDict):
     """The answer to a demand, which is now stored."""
 
@@ -1298,25 +1348,14 @@ class DeviceRule(TypedDict):
 class DeviceSwitchInput(TypedDict):
     """A manual switch request."""
 
+    for_ever: NotRequired[bool]
+    """The change lasts until a person says otherwise or a rule fires, even if the node stops."""
     for_seconds: NotRequired[int | None]
-    """Override duration, up to 31 days. Afterwards the rules take over, or the device switches back if none applies."""
+    """Override duration, up to 31 days. Afterwards the rules take over, or else the safe state."""
     name: str
     """`DEVICE/NAME`."""
     state: DevicePositionInput
     """The new state."""
-
-
-class Difference(TypedDict):
-    """A step whose replay differs from its record."""
-
-    recorded: str
-    """The field's value in the history."""
-    replayed: str
-    """The field's value in the replay."""
-    step: int
-    """The step that differs."""
-    what: str
-    """The field of the step that differs."""
 
 
 class Disabled(TypedDict):
@@ -1542,6 +1581,13 @@ class EntryInput(TypedDict):
 
     entry: str
     """The entry's UUID or path."""
+
+
+class Estate(TypedDict):
+    """What depends on a person's rights."""
+
+    things: list[str]
+    """Private folders, programs, schedules, automations and links, each like `the automation heat`."""
 
 
 class EventLogged(TypedDict):
@@ -1891,15 +1937,6 @@ class HeldInput(TypedDict):
     """The name."""
 
 
-class Hindrance(TypedDict):
-    """The reason why alarms do not work."""
-
-    command: str
-    """The command that fixes it."""
-    reason: str
-    """What is missing."""
-
-
 HistoryComparison: TypeAlias = Literal[
     'not-compared', 'same', 'went-back', 'other-results', 'forked', 'waiting'
 ]
@@ -1919,6 +1956,8 @@ class HistoryOutput(TypedDict):
     """Whether some row combines several stored values. Request a shorter period to get them one by one."""
     min: list[float | None]
     """The minimum of each row."""
+    next_us: NotRequired[int | None]
+    """With `paged`: the `from_us` of the next page, if the period has more values."""
     series: str
     """`NODE/PLUGIN/NAME`."""
     simulated: bool
@@ -2247,6 +2286,17 @@ class InstanceInput(TypedDict):
     """The name of the extension."""
 
 
+class Instruction(TypedDict):
+    """One call of one program."""
+
+    args_base64: str
+    """The args, in base64, in the encoding that the program reads."""
+    method: str
+    """The method."""
+    program: str
+    """The program's id."""
+
+
 class InstructionInput(TypedDict):
     """One call of one program."""
 
@@ -2256,6 +2306,28 @@ class InstructionInput(TypedDict):
     """The method."""
     program: str
     """The program's id."""
+
+
+class InstructionSubmitInput(TypedDict):
+    """Instructions, in order."""
+
+    instructions: list[InstructionInput]
+    """1 to 256 instructions."""
+
+
+InvitationRoleInput: TypeAlias = Literal['voter', 'standby', 'learner']
+"""The role of a member."""
+
+
+class InviteInput(TypedDict):
+    """An invitation."""
+
+    expires_us: int
+    """When the invitation expires, in microseconds since the Unix epoch."""
+    invite: str
+    """Public key generated for this invitation, in hexadecimal. The secret key appears only in the join token."""
+    role: NotRequired[InvitationRoleInput]
+    """The machine's role in the realm."""
 
 
 class InviteShown(TypedDict):
@@ -2270,12 +2342,19 @@ class InviteShown(TypedDict):
     invite: str
     """The invitation's public key, in hexadecimal. Use it to revoke the invitation."""
     role: str
-    """Role of the invited machine: `voter` or `learner`."""
+    """Role of the invited machine: `voter`, `standby` or `learner`."""
 
 
 class IssueInput(TypedDict):
     """A request for a token that is valid on every node."""
 
+    as_role: NotRequired[bool]
+    """
+    Treat `guest` like any other role: the token gets that role's grants, never opens a private folder, and also sees
+    what is deleted during its lifetime.
+    """
+    grants: NotRequired[list[str]]
+    """Further methods that the token may use, each like `sys/get|list`."""
     name: str
     """The caller's name."""
     paths: NotRequired[list[str] | None]
@@ -2284,11 +2363,13 @@ class IssueInput(TypedDict):
     """Whether a guest sees where photos and videos were taken. Default: false."""
     prefix: NotRequired[str | None]
     """Restricts access to this path and below. `*` is literal, not a wildcard."""
-    role: str
+    role: NotRequired[str | None]
     """
     The token's role. A `guest` can read the current data under `prefix`, which the token's creator must be able to
     read.
     """
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign."""
     ttl_seconds: NotRequired[int | None]
     """The token expires after this time."""
 
@@ -2524,19 +2605,8 @@ class JoinDraft(TypedDict):
     """The secret for `althing join`. It is not stored on any node."""
 
 
-class Keep(TypedDict):
-    """How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null."""
-
-    hour_days: int | None
-    """Days to keep the hourly mean, minimum and maximum."""
-    minute_days: int | None
-    """Days to keep the per-minute mean, minimum and maximum."""
-    raw_days: int | None
-    """Days to keep raw values."""
-
-
 class KeepInput(TypedDict):
-    """How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null."""
+    """A change of the retention."""
 
     hour_days: NotRequired[int | None]
     """Days to keep the hourly mean, minimum and maximum."""
@@ -2544,13 +2614,25 @@ class KeepInput(TypedDict):
     """Days to keep the per-minute mean, minimum and maximum."""
     raw_days: NotRequired[int | None]
     """Days to keep raw values."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the setting still has this revision. Empty if it must not exist yet."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
 
 
 class KeepOutput(TypedDict):
-    """The result of changing the retention setting."""
+    """The retention."""
 
-    index: int
-    """Index of the log entry."""
+    hour_days: int | None
+    """Days to keep the hourly mean, minimum and maximum."""
+    minute_days: int | None
+    """Days to keep the per-minute mean, minimum and maximum."""
+    raw_days: int | None
+    """Days to keep raw values. Null keeps them forever."""
+    revision: str
+    """Identifies these periods, for a later change."""
 
 
 class Keeper(TypedDict):
@@ -2694,13 +2776,13 @@ class LastBackup(TypedDict):
     is_encrypted: bool
     """Whether the backup is encrypted to the recovery key."""
     is_on_data_disk: NotRequired[bool]
-    """Whether it shares a disk with that member's data, and would be lost with it. Omitted by older nodes."""
+    """Whether it shares a disk with that member's data, and would be lost with it."""
     is_scheduled: bool
     """Whether this was a scheduled backup."""
     member: int
     """The id of the member that took the backup."""
     recipient: NotRequired[str | None]
-    """The public recovery key that the backup is encrypted to. Omitted by older nodes."""
+    """The public recovery key that the backup is encrypted to."""
     time_us: int
     """Start time, in microseconds since the Unix epoch."""
     to: str
@@ -2857,10 +2939,19 @@ class ListedModel(TypedDict):
     """The name for `althing models install`."""
     paths: list[str]
     """The paths of the files in the realm."""
-    site: NotRequired[str | None]
-    """The host that the model is downloaded from by default. Older nodes omit it."""
+    site: str
+    """The host that the model is downloaded from by default."""
     size: int
     """The total size of the model's files, in bytes."""
+
+
+class LogDifference(TypedDict):
+    """The part in which two values differ. It is empty if they are equal."""
+
+    bytes: int
+    """Its length."""
+    offset: int
+    """How many equal bytes precede it."""
 
 
 class LogExplainInput(TypedDict):
@@ -2934,6 +3025,57 @@ class Logs(TypedDict):
     """The members that did not respond, so that their lines are missing."""
 
 
+class MailConnectInputSource(TypedDict):
+    """
+    The mailbox, and the folder in which its messages are stored. A new account needs `address` and `folders`, and
+    uses the credential with its own name by default.
+    """
+
+    address: NotRequired[str]
+    """`imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS."""
+    ca: NotRequired[str | None]
+    """The CA certificates to trust, in PEM. Default: those of each machine."""
+    credential: NotRequired[str]
+    """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
+    folders: NotRequired[list[str]]
+    """The server folders to fetch, at least one. Only the first gets new-mail notifications."""
+    mark_read: NotRequired[bool]
+    """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
+    path: NotRequired[str]
+    """The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`."""
+    shared: NotRequired[bool]
+    """Store the inbox, or mail that was private, although `path` is not. It lapses when `folders` or `path` change."""
+    since: NotRequired[str | None]
+    """Skip messages that arrived before this day: `YYYY-MM-DD`."""
+    timeout_s: NotRequired[int]
+    """The connection counts as dead if the server does not respond for this many seconds: 1 to 300."""
+
+
+class MailConnectInput(TypedDict):
+    """
+    A mailbox to fetch continuously, or a change of a connected one. `role:node` needs `sys/get` and `sys/put` at the
+    path.
+    """
+
+    account: str
+    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`."""
+    lease_s: NotRequired[int | None]
+    """If the connected node dies, another takes over after at most this many seconds: 3 to 3600. A new account has 300."""
+    poll_s: NotRequired[int | None]
+    """Seconds between two polls of all folders, which also test the connection: 1 to 1500. A new account has 60."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the account still has this revision. Empty if it must not exist yet."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
+    source: NotRequired[MailConnectInputSource]
+    """
+    The mailbox, and the folder in which its messages are stored. A new account needs `address` and `folders`, and
+    uses the credential with its own name by default.
+    """
+
+
 class MailFetched(TypedDict):
     """The result of a fetch."""
 
@@ -2957,11 +3099,13 @@ class MailSourceInput(TypedDict):
     credential: str
     """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
     folders: NotRequired[list[str]]
-    """The server folders to fetch. Only the first gets new-mail notifications."""
+    """The server folders to fetch, at least one. Only the first gets new-mail notifications."""
     mark_read: NotRequired[bool]
     """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
     path: NotRequired[str]
     """The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`."""
+    shared: NotRequired[bool]
+    """Store the inbox, or mail that was private, although `path` is not. It lapses when `folders` or `path` change."""
     since: NotRequired[str | None]
     """Skip messages that arrived before this day: `YYYY-MM-DD`."""
     timeout_s: NotRequired[int]
@@ -3054,6 +3198,8 @@ class MemberRemoveInput(TypedDict):
 
     id: int
     """The member id, as listed by query:member.list.v1."""
+    keep_grants: NotRequired[bool]
+    """Let the machine's keys keep their grants. Only for an owner."""
     lose_files: NotRequired[bool]
     """
     Remove the member immediately, even if it may have the only good copy of some files. Also requires
@@ -3061,8 +3207,13 @@ class MemberRemoveInput(TypedDict):
     """
 
 
-MemberRoleInput: TypeAlias = Literal['voter', 'learner']
-"""The role of a member."""
+class MemberRemoved(TypedDict):
+    """A removal."""
+
+    index: int
+    """Index of the log entry."""
+    note: NotRequired[str | None]
+    """What the caller has taken over from the machine, and what became of its grants, one fact in each line."""
 
 
 class MemberSemantics(TypedDict):
@@ -3094,7 +3245,7 @@ class MemberSetInput(TypedDict):
     """The member id, as listed by query:member.list.v1."""
     priority: NotRequired[int | None]
     """Leader priority. The eligible voter with the highest priority becomes leader."""
-    role: NotRequired[MemberRoleInput | None]
+    role: NotRequired[InvitationRoleInput | None]
     """Whether the member votes."""
 
 
@@ -3172,6 +3323,19 @@ MoveFilesInput = TypedDict(
         'widen': NotRequired[bool],
     },
 )
+
+
+class MoveRightsInput(TypedDict):
+    """A key and its successor."""
+
+    held: NotRequired[list[str]]
+    """The public keys whose secrets you have. Unless the realm has a recovery key, one of them must still be able to grant."""
+    key: str
+    """The public key that is to lose its rights, in hexadecimal."""
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign. Then repeat the call until it returns none."""
+    to: str
+    """The public key that is to get them."""
 
 
 MoveRouteInput = TypedDict(
@@ -3260,9 +3424,9 @@ class MqttRemoveInput(TypedDict):
 
 
 class MqttSetInput(TypedDict):
-    """The broker settings."""
+    """A new broker, or a change of the stored one."""
 
-    address: str
+    address: NotRequired[str]
     """`mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS."""
     ca: NotRequired[str | None]
     """The CA certificates to trust, in PEM. Default: those of each machine."""
@@ -3272,6 +3436,10 @@ class MqttSetInput(TypedDict):
     """Home Assistant's discovery prefix. Default: `homeassistant`."""
     lease_s: NotRequired[int | None]
     """If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the setting still has this revision. Empty if it must not exist yet."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
     topic: NotRequired[str | None]
@@ -3684,6 +3852,76 @@ class PermitInput(TypedDict):
     """The program, like `sys`."""
 
 
+class PersonAdded(TypedDict):
+    """A new person."""
+
+    id: str
+    """The id, which is derived from the name, and which nobody has had before."""
+    key: str
+    """The public key that holds the person's grants."""
+    private_folder: NotRequired[str | None]
+    """The private folder. Absent if the role may not change files."""
+    token: str
+    """The token of the first device. It is shown only once."""
+
+
+class PersonDeviceInput(TypedDict):
+    """A device to add."""
+
+    name: str
+    """A name for the device: up to 80 characters in any script."""
+    person: NotRequired[str | None]
+    """The id, name or key of its person. Default: the caller."""
+
+
+class PersonHomeInput(TypedDict):
+    """Who is to get a private folder."""
+
+    person: NotRequired[str | None]
+    """The id, name or key of the person. Default: the caller."""
+
+
+class PersonInput(TypedDict):
+    """A person to add."""
+
+    name: str
+    """Up to 80 characters in any script. No other person may have it."""
+    role: NotRequired[str | None]
+    """A ready-made role, like `reader` or `owner`, or one of your own. Default: `household`."""
+    ttl_seconds: NotRequired[int | None]
+    """The person's access ends after this time."""
+
+
+class PersonRemoveInput(TypedDict):
+    """A person to remove."""
+
+    person: str
+    """The id, name or key."""
+    take_over: NotRequired[bool | None]
+    """
+    Whether the caller takes over what the person leaves behind. If false, private folders stay closed, and the rest
+    stops. Required if there is anything.
+    """
+
+
+class PersonRemoved(TypedDict):
+    """A person who was removed."""
+
+    name: str
+    """The person's name."""
+    notes: list[str]
+    """What has become of each thing that the person left behind."""
+
+
+class PersonSignOutInput(TypedDict):
+    """A device to sign out."""
+
+    device: str
+    """Its name, or at least the first 8 digits of its key."""
+    person: NotRequired[str | None]
+    """The id, name or key of its person. Default: the caller."""
+
+
 PhotoCollectionInput: TypeAlias = Literal['household', 'personal']
 """A part of the photos that the caller may list. Folders of papers and receipts belong to neither."""
 
@@ -3859,8 +4097,68 @@ class Pong(TypedDict):
     """The public key whose grants apply to the caller."""
     text: str
     """The input text, echoed back."""
-    version: NotRequired[str | None]
-    """The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out."""
+    version: str
+    """The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`."""
+
+
+class PrivateAddInput(TypedDict):
+    """A folder and its new holders."""
+
+    holders: list[str]
+    """Each is `key:HEX` or `role:NAME`. A holder may read and change all files, also in the trash."""
+    path: str
+    """The folder."""
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign."""
+
+
+class PrivateFolder(TypedDict):
+    """A person's private folder."""
+
+    path: str
+    """Its path."""
+
+
+class PrivateKeepInput(TypedDict):
+    """Grants that are about to be revoked."""
+
+    grants: list[int]
+    """Their ids."""
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign."""
+
+
+class PrivateOpenInput(TypedDict):
+    """A private folder."""
+
+    path: str
+    """The folder."""
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign."""
+
+
+class PrivateRemoveInput(TypedDict):
+    """A folder and one of its holders."""
+
+    holder: str
+    """`key:HEX` or `role:NAME`."""
+    path: str
+    """The folder."""
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign."""
+
+
+class PrivateShown(TypedDict):
+    """A path that exclusive grants reserve."""
+
+    closed: list[str]
+    """What is reserved there, each like `sys/get|list`."""
+    holders: list[str]
+    """The subjects of the grants for this path."""
+    opens_us: int | None
+    """When the last exclusive grant expires, in microseconds since the Unix epoch. Null: never."""
+    path: str
+    """The path."""
 
 
 class Proceeded(TypedDict):
@@ -4313,6 +4611,8 @@ class ReadingsHistoryInput(TypedDict):
 
     from_us: NotRequired[int | None]
     """The start, in microseconds since the Unix epoch. Default: one day before the end."""
+    paged: NotRequired[bool]
+    """Return the first `points` values as they are stored, instead of merging the whole period into that many."""
     points: NotRequired[int | None]
     """The maximum number of values, up to 5,000, not counting those that mark a gap. Default: 600."""
     series: str
@@ -4356,6 +4656,22 @@ Reads = TypedDict(
         'vouched_to': int,
     },
 )
+
+
+class RecoveryDraft(TypedDict):
+    """A recovery key that is not valid yet."""
+
+    key: str
+    """The public key for action:recovery.adopt.v1."""
+    words: list[str]
+    """The 24 words to write down. No node stores them."""
+
+
+class RecoveryInput(TypedDict):
+    """The key whose words are written down."""
+
+    key: str
+    """The public key, in hexadecimal."""
 
 
 class Refused(TypedDict):
@@ -4407,7 +4723,7 @@ class Replayed(TypedDict):
 
     chain: NotRequired[str | None]
     """Hash chain over the history. Present if the replay matched up to the newest step."""
-    first_difference: NotRequired[Difference | None]
+    first_difference: NotRequired[ActorDifference | None]
     """The first difference from the history."""
     index: int
     """The log index at which the read was served."""
@@ -4435,7 +4751,7 @@ class Report(TypedDict):
     degraded: int
     """Capsules that lack copies or shards because members are gone, and that cannot be fully repaired."""
     disk_bytes: NotRequired[int | None]
-    """The size of the disk, in bytes. Absent if the system does not report it, or the node is older."""
+    """The size of the disk, in bytes. Absent if the system does not report it."""
     free_bytes: int | None
     """Free space on the disk, in bytes. Null if the system does not report it."""
     full: bool
@@ -4560,6 +4876,17 @@ class ResourcesInput(TypedDict):
     """Memory, in pages of 64 KiB."""
 
 
+class RestoredAccess(TypedDict):
+    """The tokens, links and webhooks that a restored or recovered realm accepts."""
+
+    has_webhooks: bool
+    """Whether any app has a webhook."""
+    links: int
+    """The number of shared links. Their terms are sealed, so this includes some that have ended."""
+    people: list[str]
+    """The names of the realm's tokens."""
+
+
 class RetryInput(TypedDict):
     """A dead letter."""
 
@@ -4576,11 +4903,24 @@ class RevokeInput(TypedDict):
     """The grant id, as listed by query:grant.list.v1."""
 
 
-class Revoked(TypedDict):
-    """A token that was revoked."""
+class RevokeRightsInput(TypedDict):
+    """A key that is to lose its rights."""
+
+    held: NotRequired[list[str]]
+    """The public keys whose secrets you have. Unless the realm has a recovery key, one of them must still be able to grant."""
+    key: str
+    """The public key, in hexadecimal."""
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign. Then repeat the call until it returns none."""
+
+
+class RevokeTokenInput(TypedDict):
+    """A token to revoke."""
 
     name: str
     """The caller's name."""
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign. This requires sys/grants."""
 
 
 class RoleInput(TypedDict):
@@ -4667,6 +5007,20 @@ SafeStateInput: TypeAlias = Literal['on', 'off', 'none']
 """The state in which a device can do no harm: `off` for a heater or a water valve, and `none` for a lamp."""
 
 
+class Salvaged(TypedDict):
+    """What is left of the replaced states."""
+
+    missing: int
+    """The number of their files and keys that the realm lacks. At 0, the reminder has ended."""
+
+
+class SalvagedInput(TypedDict):
+    """What to do with the replaced states."""
+
+    discard: NotRequired[bool]
+    """Give up the files that the realm lacks. The next gc deletes them."""
+
+
 class Sample(TypedDict):
     """A read of one capsule, now and under the new policy."""
 
@@ -4703,6 +5057,41 @@ class Saved(TypedDict):
     """The realm's id."""
     state_hash: str
     """Hash of the state. A restore recomputes it."""
+
+
+class ScheduleShown(TypedDict):
+    """The settings of the schedule, as this node sees them."""
+
+    at: str
+    """The time of day, like `03:00`. If it is empty, the interval counts from the last backup."""
+    capsules: bool
+    """Whether the backups hold the contents of files."""
+    endpoint: str
+    """The server of the bucket, like `https://s3.example.org`."""
+    interval: str
+    """The time from one backup to the next, like `24h`."""
+    is_reached_here: bool
+    """Whether this node can write to the place, so that action:backup.take.v1 needs no other."""
+    keep_daily: int
+    """For how many days to keep each day's last backup."""
+    keep_last: int
+    """How many of the newest backups to keep."""
+    keep_weekly: int
+    """For how many weeks to keep each week's last backup."""
+    member: int
+    """The id of the member that takes the backups. At first, the one that was asked."""
+    next_us: NotRequired[int | None]
+    """When the next backup is due, in microseconds since the Unix epoch. Absent if that is now."""
+    region: str
+    """The region of the bucket."""
+    revision: str
+    """Identifies them for action:backup.schedule.v1."""
+    to: str
+    """A folder on the machine `member`, or `s3://BUCKET/FOLDER`."""
+    unencrypted: bool
+    """Whether to back up in the clear while the realm has no recovery key."""
+    zone: str
+    """The time zone of `at`. Empty for that of the machine."""
 
 
 Schema: TypeAlias = dict[str, Any] | bool
@@ -4764,6 +5153,10 @@ class SendEveryInput(TypedDict):
     """Microseconds between two messages, at least 100,000."""
     timer: str
     """The timer's name. Replaces any of the actor's timers with the same name."""
+
+
+SensorStateInput: TypeAlias = Literal['on', 'off']
+"""The state of a sensor that is on or off."""
 
 
 class Sent(TypedDict):
@@ -5132,6 +5525,8 @@ class ShownSchedule(TypedDict):
     """Higher numbers run first. Default: 0."""
     requires: list[str]
     """Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    revision: str
+    """Identifies these settings, for the `revision` of a change."""
     skipped: str | None
     """Why the last firing did not create a job."""
     type: str
@@ -5251,6 +5646,19 @@ class Sidecars(TypedDict):
 
     sidecars: list[Sidecar]
     """The sidecars, by writer and name."""
+
+
+class SignedInDevice(TypedDict):
+    """A browser or a token with all the rights of its person."""
+
+    added_us: NotRequired[int | None]
+    """When it was added, in microseconds since the Unix epoch. Absent for the token with which the person was added."""
+    is_this: bool
+    """Whether this request has come from it."""
+    key: str
+    """Its public key."""
+    name: str
+    """Its name."""
 
 
 Silent: TypeAlias = Literal['keep', 'on', 'off']
@@ -5415,13 +5823,6 @@ class Stripe(TypedDict):
     """Number of parity shards. This many nodes can fail without data loss."""
 
 
-class SubmitInput(TypedDict):
-    """Instructions, in order."""
-
-    instructions: list[InstructionInput]
-    """1 to 256 instructions."""
-
-
 class SubmitOutput(TypedDict):
     """The outcomes of submitted instructions."""
 
@@ -5512,10 +5913,12 @@ class TaskError(TypedDict):
 class TaskStatus(TypedDict):
     """A background task of a node."""
 
+    crashed_us: NotRequired[int | None]
+    """When the task last panicked and was restarted, in microseconds since the Unix epoch."""
+    failing_since_us: NotRequired[int | None]
+    """Since when every round of the task has failed."""
     feature: str
     """The feature that owns the task."""
-    has_crashed: bool
-    """Whether the task panicked. It stays down until the node restarts."""
     last_error: NotRequired[TaskError | None]
     """The most recent non-fatal error."""
     name: str
@@ -5571,8 +5974,11 @@ class TimelineInput(TypedDict):
     """Include subfolders, and show identical files once."""
     time_zone: NotRequired[str | None]
     """The caller's time zone, like `Europe/Berlin`. Determines the day for capture times known only in UTC."""
-    utc_offset_minutes: NotRequired[int]
-    """The caller's UTC offset, used if `time_zone` is absent or unknown to the node."""
+    utc_offset_minutes: NotRequired[int | None]
+    """
+    The caller's UTC offset, used if `time_zone` is absent or unknown to the node. Without it, an unknown zone is an
+    error.
+    """
 
 
 class TimelineSummary(TypedDict):
@@ -5874,6 +6280,17 @@ class Uploaded(TypedDict):
     """The number of bytes received so far, or 0 for an unknown upload."""
 
 
+class VdfsChanged(TypedDict):
+    """An entry after a change."""
+
+    id: str
+    """The UUID."""
+    index: int
+    """Index of the log entry that made the change."""
+    path: str
+    """The final path, which may have a numeric suffix added by `on_conflict`."""
+
+
 class VdfsEntry(TypedDict):
     """A file or value in the tree, with its metadata."""
 
@@ -5978,6 +6395,13 @@ Weekday: TypeAlias = Literal['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 
 WeekdayInput: TypeAlias = Literal['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 """A day of the week."""
+
+
+class WhoInput(TypedDict):
+    """Identifies a person."""
+
+    person: str
+    """The id, name or key."""
 
 
 Window = TypedDict(
@@ -6410,29 +6834,24 @@ class AlarmNotice(TypedDict):
     """Its time, in microseconds since the Unix epoch."""
 
 
-class AlarmSetInput(TypedDict):
-    """An alarm's rule. It replaces any existing rule with this name."""
-
-    above: NotRequired[LimitInput | None]
-    """Triggers above this value, in the series' current unit."""
-    below: NotRequired[LimitInput | None]
-    """Triggers below this value."""
-    calm_seconds: NotRequired[int | None]
-    """The series must be back to normal for this long before the alarm ends. Default: 60, and 20 with `needs`."""
-    for_seconds: NotRequired[int | None]
-    """How long the condition must hold before the alarm fires. Default: 0, or 20 with `needs`."""
-    mqtt: NotRequired[bool]
-    """Whether to publish the alarm at the realm's MQTT broker."""
-    name: str
-    """The alarm's name: 1 to 64 characters from `a-z 0-9 - _`."""
-    needs: NotRequired[bool]
-    """Whether to send a notice for each problem that `althing status` shows. Such an alarm has no series and no limits."""
-    series: NotRequired[str]
-    """The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`."""
-    silent: NotRequired[bool]
-    """Whether to trigger when the series stops reporting values."""
-    webhooks: NotRequired[list[str]]
-    """Names of up to four credentials, each with the address of a webhook."""
+AlarmSetInput = TypedDict(
+    'AlarmSetInput',
+    {
+        'above': NotRequired[LimitInput | None],
+        'below': NotRequired[LimitInput | None],
+        'calm_seconds': NotRequired[int | None],
+        'for_seconds': NotRequired[int | None],
+        'is': NotRequired[SensorStateInput | None],
+        'mqtt': NotRequired[bool],
+        'name': str,
+        'needs': NotRequired[bool],
+        'replace': NotRequired[bool],
+        'revision': NotRequired[str | None],
+        'series': NotRequired[str],
+        'silent': NotRequired[bool | None],
+        'webhooks': NotRequired[list[str]],
+    },
+)
 
 
 class AlarmShown(TypedDict):
@@ -6454,6 +6873,8 @@ class AlarmShown(TypedDict):
     """The alarm's name."""
     needs: bool
     """Whether it sends a notice for each problem that `althing status` shows."""
+    revision: str
+    """Identifies this version of the rule, for a later change."""
     rule: str
     """A human-readable description of the rule."""
     series: str
@@ -6559,6 +6980,8 @@ class Backup(TypedDict):
 class BackupStatus(TypedDict):
     """The realm's backup status."""
 
+    clear: NotRequired[list[ClearPlace]]
+    """The places that hold unencrypted backups."""
     flaw: NotRequired[BackupFlaw | None]
     """Present if the newest backup cannot be restored in full."""
     last: NotRequired[LastBackup | None]
@@ -6566,7 +6989,9 @@ class BackupStatus(TypedDict):
     recovery_key: NotRequired[str | None]
     """The realm's public recovery key, if any."""
     schedule: NotRequired[BackupSchedule | None]
-    """The schedule, if a member has one."""
+    """The state of the schedule, once a member runs it."""
+    settings: NotRequired[ScheduleShown | None]
+    """The settings of the schedule, if there is one."""
 
 
 class BackupTakeInput(TypedDict):
@@ -6575,14 +7000,16 @@ class BackupTakeInput(TypedDict):
     no_capsules: NotRequired[bool]
     """Leave out file contents."""
     s3: NotRequired[S3Input | None]
-    """How to reach the bucket. Default: `[backup]` in the node's settings. Only for the caller `local`."""
+    """How to reach the bucket. Default: as for the schedule. Only for the caller `local`."""
     secrets: NotRequired[bool]
     """Add the secret keys of the node and of its callers. Only for the caller `local`."""
     to: NotRequired[str | None]
     """
-    The destination: an absolute file or folder path on the node's machine, or `s3://BUCKET/FOLDER`. Default: the
-    node's `backup.to` setting. Only for the caller `local`.
+    The destination: an absolute file or folder path on the node's machine, or `s3://BUCKET/FOLDER`. Default: that
+    of the schedule. Only for the caller `local`.
     """
+    unencrypted: NotRequired[bool]
+    """Back up even if the realm has no recovery key. Only for the caller `local`."""
 
 
 class CallOutput(TypedDict):
@@ -6664,6 +7091,21 @@ class CasInput(TypedDict):
     """The new value, as text. Exactly one of value and value_base64."""
     value_base64: NotRequired[str | None]
     """The new value, in base64."""
+
+
+class ChangeShown(TypedDict):
+    """A key that was written."""
+
+    differs: NotRequired[LogDifference | None]
+    """The bytes of the longer value from the first difference to the last. Absent unless there are two values."""
+    key: BytesShown
+    """The key."""
+    keyspace: str
+    """The keyspace, which belongs to a program or to the state machine itself."""
+    new: NotRequired[BytesShown | None]
+    """The new value. Absent if the key was deleted."""
+    old: NotRequired[BytesShown | None]
+    """The previous value. Absent if the key did not exist."""
 
 
 class CheckMoveInput(TypedDict):
@@ -6752,6 +7194,8 @@ class Credential(TypedDict):
     """The first of the `receivers`."""
     receivers: NotRequired[list[str]]
     """The only addresses that may receive the secret."""
+    revision: NotRequired[str]
+    """Identifies this version of its settings, for a later change."""
     since_us: NotRequired[int | None]
     """The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch."""
     state: NotRequired[CredentialState | None]
@@ -6862,10 +7306,14 @@ class DeviceSetInput(TypedDict):
 
     by_hand_seconds: NotRequired[int | None]
     """How long a manual override lasts, up to 31 days. Default: unchanged, initially one hour."""
+    household: NotRequired[bool | None]
+    """Whether the role `household` may switch it. A change needs `sys/grant` or `sys/revoke`. Default: unchanged."""
+    keep: NotRequired[bool]
+    """If the device is outside the safe state now, it stays there until a person says otherwise."""
     name: str
     """`DEVICE/NAME`."""
     safe: SafeStateInput
-    """The state to enter when any rule demands it, or a rule's sensor is unreliable."""
+    """The state that the device is in unless a live rule, an extension or a change by hand holds it in the other."""
 
 
 class Devices(TypedDict):
@@ -6906,6 +7354,15 @@ class Diagnosis(TypedDict):
     """The background tasks of a running node."""
 
 
+class Entrance(TypedDict):
+    """Whether the realm is closed, and who gets in when it is open."""
+
+    access: RestoredAccess
+    """The tokens, links and webhooks that the open realm accepts."""
+    closed_by: NotRequired[ClosedBy | None]
+    """Why the realm is closed. Absent if it is open."""
+
+
 class EntryPage(TypedDict):
     """Entries and folders, each sorted by path."""
 
@@ -6921,7 +7378,7 @@ class Error(TypedDict):
     """Why a request failed."""
 
     cause: NotRequired[str]
-    """A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`, `would-lose-files`, `handing-over`."""
+    """A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`, `would-lose-files`, `handing-over`, `removed`."""
     grant: NotRequired[MissingGrant]
     kind: Literal[
         'invalid',
@@ -7029,6 +7486,13 @@ class Found(TypedDict):
 
     lease: ShownLease | None
     """The lease, or null if nobody holds it."""
+
+
+class GrantSubmitInput(TypedDict):
+    """Instructions, in order."""
+
+    instructions: list[Instruction]
+    """1 to 256 instructions."""
 
 
 class Granted(TypedDict):
@@ -7158,15 +7622,51 @@ class InstructionShown(TypedDict):
     """Number of further writes that are not listed."""
 
 
-class InviteInput(TypedDict):
-    """An invitation."""
+class Invitation(TypedDict):
+    """An open invitation."""
 
     expires_us: int
-    """When the invitation expires, in microseconds since the Unix epoch."""
+    """When it expires, in microseconds since the Unix epoch."""
+    index: NotRequired[int | None]
+    """Index of the last log entry. Absent if nothing was written."""
     invite: str
-    """Public key generated for this invitation, in hexadecimal. The secret key appears only in the join token."""
-    role: MemberRoleInput
+    """Its public key, for action:member.uninvite.v1."""
+    notes: NotRequired[list[str]]
+    """What else the user should know."""
+    token: str
+    """The secret for `althing join`. It is not stored on any node."""
+    unsigned: NotRequired[list[GrantSubmitInput]]
+    """With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails."""
+
+
+class InvitationInput(TypedDict):
+    """A machine to invite."""
+
+    owner: NotRequired[bool]
+    """Whether commands on the new machine may do everything."""
+    role: NotRequired[InvitationRoleInput]
     """The machine's role in the realm."""
+    sign: NotRequired[bool]
+    """Return the instructions for the client to sign. This requires sys/members."""
+    ttl_seconds: NotRequired[int | None]
+    """How long the token is valid. Default: an hour."""
+
+
+class Issued(TypedDict):
+    """A new token that every node accepts."""
+
+    index: NotRequired[int | None]
+    """Index of the last log entry. Absent if nothing was written."""
+    key: str
+    """The caller's public key, in hexadecimal. Use `key:KEY` as the subject of its grants."""
+    name: str
+    """The caller's name."""
+    notes: NotRequired[list[str]]
+    """What else the user should know."""
+    token: str
+    """The token. It is shown only once."""
+    unsigned: NotRequired[list[GrantSubmitInput]]
+    """With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails."""
 
 
 class JobLogs(TypedDict):
@@ -7226,7 +7726,7 @@ class JobsOverview(TypedDict):
 
 
 class JobsScheduleInput(TypedDict):
-    """A schedule."""
+    """A new schedule, or a change of a stored one."""
 
     arguments: NotRequired[dict[str, Any]]
     """The arguments, matching the job type's schema."""
@@ -7237,7 +7737,7 @@ class JobsScheduleInput(TypedDict):
     Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
     10 seconds.
     """
-    cron: str
+    cron: NotRequired[str]
     """Minute, hour, day, month and weekday, like `30 2 * * *`."""
     deadline_at_us: NotRequired[int | None]
     """Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch."""
@@ -7250,16 +7750,20 @@ class JobsScheduleInput(TypedDict):
     missed: NotRequired[MissedInput]
     """Default: `one`."""
     name: str
-    """The schedule's name. Replaces any schedule with the same name."""
+    """The schedule's name."""
     overlap: NotRequired[OverlapInput]
     """Default: `skip`."""
     places: NotRequired[list[str]]
     """Paths at or below which the job may write results. Output files go to the first one."""
     priority: NotRequired[int | None]
     """Higher numbers run first. Default: 0."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
     requires: NotRequired[list[str]]
     """Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
-    type: str
+    revision: NotRequired[str | None]
+    """Refuse the change unless the setting still has this revision. Empty if it must not exist yet."""
+    type: NotRequired[str]
     """A job type from `query:jobs.types.v1`, or the path of a task package."""
     zone: NotRequired[str | None]
     """The time zone as a POSIX TZ string, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`."""
@@ -7397,6 +7901,8 @@ class MailAccount(TypedDict):
     """The folder in which the messages are stored."""
     reason: NotRequired[str | None]
     """The text of `trouble` without that command."""
+    revision: NotRequired[str | None]
+    """Identifies the settings of a followed account, for the `revision` of a change."""
     since_us: NotRequired[int | None]
     """When this state began, in microseconds since the Unix epoch."""
     state: MailState
@@ -7415,21 +7921,6 @@ class MailAccountList(TypedDict):
 
     accounts: list[MailAccount]
     """The accounts, sorted by name."""
-
-
-class MailConnectInput(TypedDict):
-    """A mailbox to fetch continuously. `role:node` needs `sys/get` and `sys/put` at the path."""
-
-    account: str
-    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`."""
-    lease_s: NotRequired[int | None]
-    """If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300."""
-    poll_s: NotRequired[int | None]
-    """Seconds between two polls of all folders, which also test the connection: 1 to 1500. Default: 60."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client to sign."""
-    source: MailSourceInput
-    """The mailbox, and the folder in which its messages are stored."""
 
 
 class McpTool(TypedDict):
@@ -7505,6 +7996,7 @@ MemberNow = TypedDict(
     'MemberNow',
     {
         'behind': NotRequired[int | None],
+        'bytes_per_second': NotRequired[int | None],
         'clock_us': NotRequired[int | None],
         'fork': NotRequired[Fork | None],
         'heard_ms_ago': NotRequired[int | None],
@@ -7512,6 +8004,7 @@ MemberNow = TypedDict(
         'is': str,
         'misses': NotRequired[list[int]],
         'reaches': NotRequired[list[int] | None],
+        'round_trip_ms': NotRequired[int | None],
         'semantics': NotRequired[int | None],
         'silent_ms': NotRequired[int | None],
         'stalled_ms': NotRequired[int | None],
@@ -7542,7 +8035,7 @@ class MemberShown(TypedDict):
     removed: NotRequired[int | None]
     """Index of the entry that removed the member."""
     role: str
-    """`voter` or `learner`."""
+    """`voter`, `standby` or `learner`."""
 
 
 class MoveInput(TypedDict):
@@ -7574,7 +8067,7 @@ class MoveStep(TypedDict):
 
 
 class MqttAddInput(TypedDict):
-    """A topic to record as a series."""
+    """A new input, or a change of a stored one."""
 
     also: NotRequired[list[MqttSourceInput]]
     """Up to four other messages that carry the same value."""
@@ -7594,9 +8087,13 @@ class MqttAddInput(TypedDict):
     """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
     off_delay_s: NotRequired[int | None]
     """Seconds after which the state resets to off, for sensors that only report "on"."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the setting still has this revision. Empty if it must not exist yet."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
-    topic: str
+    topic: NotRequired[str]
     """One topic, without wildcards."""
     unit: NotRequired[str]
     """The unit of the values."""
@@ -7622,12 +8119,16 @@ class MqttStatus(TypedDict):
 
     broker: NotRequired[Broker | None]
     """The settings, unless the state is `off` or they are damaged."""
+    input_revisions: NotRequired[dict[str, str]]
+    """The same for each input."""
     inputs: dict[str, Input]
     """The topics recorded as series, keyed by `DEVICE/NAME`."""
     member: NotRequired[int | None]
     """The id of the member that holds the lease."""
     reliable: NotRequired[list[str]]
     """The inputs whose last value used QoS 1. The broker queues their messages while no node is connected."""
+    revision: NotRequired[str | None]
+    """Identifies this version of the settings, for a later change."""
     since_us: NotRequired[int | None]
     """When this state began, in microseconds since the Unix epoch."""
     state: MqttState
@@ -7706,6 +8207,43 @@ class PathAccess(TypedDict):
     """The permissions, ordered by subject."""
 
 
+class PersonShown(TypedDict):
+    """A person."""
+
+    devices: list[SignedInDevice]
+    """The browsers and tokens that are signed in, the oldest first. `query:password.list.v1` has the passwords."""
+    id: str
+    """The id, by which grants and apps know the person."""
+    is_owner: bool
+    """Whether the person may grant, and so manages everybody's devices."""
+    is_you: bool
+    """Whether this is the caller."""
+    key: str
+    """The public key that holds the person's grants, and that programs see as their caller."""
+    name: str
+    """The name, in any script."""
+    private_folders: list[str]
+    """The private folders for which the person has a grant of their own."""
+
+
+class PrivateChanged(TypedDict):
+    """The outcome of a change of rights."""
+
+    index: NotRequired[int | None]
+    """Index of the last log entry. Absent if nothing was written."""
+    notes: NotRequired[list[str]]
+    """What else the user should know."""
+    unsigned: NotRequired[list[GrantSubmitInput]]
+    """With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails."""
+
+
+class PrivateList(TypedDict):
+    """The private folders."""
+
+    folders: list[PrivateShown]
+    """The folders, by path."""
+
+
 class Refusal(TypedDict):
     """The answer to a request that failed."""
 
@@ -7729,6 +8267,36 @@ class ReplyOutput(TypedDict):
     """BLAKE3 of the new state as canonical JSON."""
     step: int
     """The number of the step that handled the message."""
+
+
+class Revoked(TypedDict):
+    """A token that was revoked."""
+
+    index: NotRequired[int | None]
+    """Index of the last log entry. Absent if nothing was written."""
+    name: str
+    """The caller's name."""
+    notes: NotRequired[list[str]]
+    """What else the user should know."""
+    unsigned: NotRequired[list[GrantSubmitInput]]
+    """With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails."""
+
+
+class RightsRemoved(TypedDict):
+    """What a key has lost."""
+
+    grants: list[int]
+    """The ids of its grants."""
+    index: NotRequired[int | None]
+    """Index of the last log entry. Absent if nothing was written."""
+    notes: NotRequired[list[str]]
+    """What else the user should know."""
+    programs: list[str]
+    """The programs of which it was the owner or a publisher."""
+    roles: list[str]
+    """Its roles."""
+    unsigned: NotRequired[list[GrantSubmitInput]]
+    """With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails."""
 
 
 Scheme: TypeAlias = SchemeReplicate | SchemeErasure
@@ -7798,7 +8366,11 @@ StepInput: TypeAlias = StepInputPut | StepInputDelete | StepInputGet
 
 
 class StoreInput(TypedDict):
-    """A secret and the addresses that it may be sent to."""
+    """
+    A new credential, or a change of a stored one.
+
+    A new secret keeps the stored settings. Together with other settings it is another credential, and needs `replace`.
+    """
 
     api_key: NotRequired[bool]
     """Treat the secret as an API key, sent as `Authorization: Bearer KEY`."""
@@ -7807,16 +8379,17 @@ class StoreInput(TypedDict):
     header: NotRequired[str | None]
     """Treat the secret as an API key, sent verbatim in this header."""
     name: str
-    """
-    The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`.
-    Replaces any credential with this name.
-    """
+    """The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`."""
     receiver: NotRequired[str | None]
     """An additional entry for `receivers`."""
     receivers: NotRequired[list[str]]
     """The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`."""
-    secret: str
-    """A password or API key if receivers are given, otherwise a webhook URL."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the setting still has this revision. Empty if it must not exist yet."""
+    secret: NotRequired[str | None]
+    """A password or API key if receivers are given, otherwise a webhook URL. Default: the stored one."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
     user: NotRequired[str | None]
@@ -7827,7 +8400,9 @@ class SwitchedDevice(TypedDict):
     """A switch, with its desired state and the reason for it."""
 
     afterwards: str | None
-    """A sentence describing what happens when the override expires."""
+    """Says what happens when the override expires, and what ends it earlier."""
+    by_hand_for_ever: bool
+    """Whether the manual override lasts until a person says otherwise."""
     by_hand_seconds: int | None
     """How long a manual override lasts, if the node controls the device."""
     by_hand_until_ms: int | None
@@ -7840,6 +8415,8 @@ class SwitchedDevice(TypedDict):
     """The extensions that have a demand on it."""
     history: list[AutomationEvent]
     """Recent events, oldest first. Empty in list responses."""
+    household: bool
+    """Whether the role `household` may switch it."""
     name: str
     """`DEVICE/NAME`."""
     problem: str | None
@@ -8083,14 +8660,12 @@ class AlarmList(TypedDict):
 
     alarms: list[AlarmShown]
     """The alarms, sorted by name."""
-    hindrance: NotRequired[Hindrance | None]
-    """A setup problem that prevents series alarms from being set or firing."""
     stalled: int
-    """The number of alarms that cannot fire because of `hindrance`."""
+    """The number of alarms that cannot fire, because their records cannot be read. They are not listed."""
 
 
 class AutomationRule(TypedDict):
-    """The rule of an automation. It replaces any existing rule with this name."""
+    """The rule of an automation."""
 
     all: NotRequired[bool]
     """Whether all trigger series must be beyond the limit. By default, one is enough."""
@@ -8102,8 +8677,8 @@ class AutomationRule(TypedDict):
     """Additional actions for switching on. All actions run concurrently."""
     also_series: NotRequired[list[str]]
     """
-    Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
-    set.
+    Additional series to compare with the limit in `when`. A `*` in any trigger series stands for all that match,
+    now or later.
     """
     crossing: NotRequired[bool]
     """Trigger only when the value crosses the limit, so that setting the rule does not fire it."""
@@ -8138,8 +8713,8 @@ class AutomationRule(TypedDict):
     """The time zone of the rule, like `Europe/Berlin`. Default: UTC."""
 
 
-class AutomationRuleInput(TypedDict):
-    """The rule of an automation. It replaces any existing rule with this name."""
+class AutomationSetInput(TypedDict):
+    """A change of a rule, and the safe states that it needs."""
 
     all: NotRequired[bool]
     """Whether all trigger series must be beyond the limit. By default, one is enough."""
@@ -8151,13 +8726,15 @@ class AutomationRuleInput(TypedDict):
     """Additional actions for switching on. All actions run concurrently."""
     also_series: NotRequired[list[str]]
     """
-    Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
-    set.
+    Additional series to compare with the limit in `when`. A `*` in any trigger series stands for all that match,
+    now or later.
     """
     crossing: NotRequired[bool]
     """Trigger only when the value crosses the limit, so that setting the rule does not fire it."""
     days: NotRequired[list[WeekdayInput]]
     """The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days."""
+    devices: NotRequired[list[DeviceSetInput]]
+    """Settings for the rule's devices that have no safe state yet. They are stored only together with the rule."""
     for_seconds: NotRequired[int]
     """The trigger must hold for this long before the automation switches on."""
     gap_seconds: NotRequired[int]
@@ -8166,7 +8743,7 @@ class AutomationRuleInput(TypedDict):
     """1 to 64 characters from `a-z 0-9 - _`."""
     off: NotRequired[ActionInput | None]
     """Runs when the automation switches off."""
-    on: ActionInput
+    on: NotRequired[ActionInput]
     """Runs when the automation switches on."""
     only_between: NotRequired[WindowInput | None]
     """Outside this daily window, the automation is off."""
@@ -8174,6 +8751,10 @@ class AutomationRuleInput(TypedDict):
     """A condition that must hold for the automation to be on."""
     place: NotRequired[AutomationPlaceInput | None]
     """The location for sunrise and sunset times. Default: copied from another rule."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the setting still has this revision. Empty if it must not exist yet."""
     silent: NotRequired[SilentInput | None]
     """
     What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
@@ -8181,7 +8762,7 @@ class AutomationRuleInput(TypedDict):
     """
     stay_seconds: NotRequired[int | None]
     """The automation stays on for this long after its trigger or a condition has ended."""
-    when: WhenInput
+    when: NotRequired[WhenInput]
     """The trigger."""
     zone: NotRequired[str | None]
     """The time zone of the rule, like `Europe/Berlin`. Default: UTC."""
@@ -8253,7 +8834,7 @@ class Drained(TypedDict):
     health: CapsuleHealth
     """The health of all capsules."""
     is_guarded: NotRequired[bool]
-    """Whether this node rejects member removals that would lose files. Older releases do not."""
+    """Always true: this node rejects member removals that would lose files."""
 
 
 class Extension(TypedDict):
@@ -8345,6 +8926,19 @@ class ExtensionStageInput(TypedDict):
     """The output of `althing sign`."""
     upload: ExtensionUploadInput
     """The component, as an upload for the path `/.althing/extensions`."""
+
+
+class FolderChanged(TypedDict):
+    """A folder whose privacy has changed."""
+
+    index: NotRequired[int | None]
+    """Index of the last log entry. Absent if nothing was written."""
+    notes: NotRequired[list[str]]
+    """What else the user should know."""
+    path: str
+    """Its path, as the grants spell it."""
+    unsigned: NotRequired[list[GrantSubmitInput]]
+    """With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails."""
 
 
 class FolderCover(TypedDict):
@@ -8473,6 +9067,13 @@ class OcrOutput(TypedDict):
     """
 
 
+class PeopleList(TypedDict):
+    """The people that the caller may see."""
+
+    people: list[PersonShown]
+    """The people, by id."""
+
+
 class Policy(TypedDict):
     """How files are stored, and which programs change them."""
 
@@ -8492,8 +9093,8 @@ class Policy(TypedDict):
     """How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
-class PolicyInput(TypedDict):
-    """How files are stored, and which programs change them."""
+class PolicySetInputPolicy(TypedDict):
+    """The fields to change. A field that no change has named follows the policy above."""
 
     compression: NotRequired[CompressionInput]
     """How stored chunks are compressed."""
@@ -8514,14 +9115,18 @@ class PolicyInput(TypedDict):
 class PolicySetInput(TypedDict):
     """A policy for a prefix."""
 
-    policy: PolicyInput
-    """The policy."""
+    policy: PolicySetInputPolicy
+    """The fields to change. A field that no change has named follows the policy above."""
     prefix: str
     """
     The policy applies to this path and everything below it, unless a longer prefix has a policy. A final `/*` means
     the
     folder; any other star needs a backslash before it.
     """
+    replace: NotRequired[bool]
+    """Start afresh, so that all omitted fields follow the policy above."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the policy at the prefix still has this revision, as `query:policy.get.v1` gives it."""
     samples_max: NotRequired[int | None]
     """A test reads at most this many capsules. Default and maximum: 10."""
     sign: NotRequired[bool]
@@ -8530,9 +9135,31 @@ class PolicySetInput(TypedDict):
     """Maps each `file://` image in the policy to the name of an upload to `/.althing/images`."""
 
 
+class PolicyShown(TypedDict):
+    """The policy that applies to a path."""
+
+    inherits: NotRequired[list[str]]
+    """The fields that the policy does not name. They follow the nearest policy above, or else the defaults."""
+    policy: Policy
+    """The policy, with each transform pinned to its module's SHA-256 at the time it was set."""
+    prefix: str
+    """
+    The policy applies to this path and everything below it. Empty for the defaults, which apply where no policy is
+    set.
+    """
+    publishers: list[str]
+    """Public keys of the publishers that signed the policy's modules."""
+    revision: str
+    """Identifies this version of the policy, for a later change."""
+    seekable: bool
+    """Whether the `on-read` transforms can run on just the requested range of the original."""
+
+
 class Rule(TypedDict):
     """A policy and the path prefix that it applies to."""
 
+    inherits: NotRequired[list[str]]
+    """The fields that the policy does not name. They follow the nearest policy above, or else the defaults."""
     policy: Policy
     """The policy, with each transform pinned to its module's SHA-256 at the time it was set."""
     prefix: str
@@ -8544,6 +9171,59 @@ class Rule(TypedDict):
     """Public keys of the publishers that signed the policy's modules."""
     seekable: bool
     """Whether the `on-read` transforms can run on just the requested range of the original."""
+
+
+class RuleEditInput(TypedDict):
+    """A new rule, or a change of a stored one. Within `when` too, omitted fields keep their values."""
+
+    all: NotRequired[bool]
+    """Whether all trigger series must be beyond the limit. By default, one is enough."""
+    also_if: NotRequired[list[ProvisoInput]]
+    """More conditions. All must hold."""
+    also_off: NotRequired[list[ActionInput]]
+    """More actions for switching off."""
+    also_on: NotRequired[list[ActionInput]]
+    """Additional actions for switching on. All actions run concurrently."""
+    also_series: NotRequired[list[str]]
+    """
+    Additional series to compare with the limit in `when`. A `*` in any trigger series stands for all that match,
+    now or later.
+    """
+    crossing: NotRequired[bool]
+    """Trigger only when the value crosses the limit, so that setting the rule does not fire it."""
+    days: NotRequired[list[WeekdayInput]]
+    """The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days."""
+    for_seconds: NotRequired[int]
+    """The trigger must hold for this long before the automation switches on."""
+    gap_seconds: NotRequired[int]
+    """The minimum time between two actions."""
+    name: str
+    """1 to 64 characters from `a-z 0-9 - _`."""
+    off: NotRequired[ActionInput | None]
+    """Runs when the automation switches off."""
+    on: NotRequired[ActionInput]
+    """Runs when the automation switches on."""
+    only_between: NotRequired[WindowInput | None]
+    """Outside this daily window, the automation is off."""
+    only_if: NotRequired[ProvisoInput | None]
+    """A condition that must hold for the automation to be on."""
+    place: NotRequired[AutomationPlaceInput | None]
+    """The location for sunrise and sunset times. Default: copied from another rule."""
+    replace: NotRequired[bool]
+    """Start afresh. Otherwise, omitted fields keep their values."""
+    revision: NotRequired[str | None]
+    """Refuse the change unless the setting still has this revision. Empty if it must not exist yet."""
+    silent: NotRequired[SilentInput | None]
+    """
+    What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
+    notice, otherwise `keep`. A device with a safe state enters it regardless.
+    """
+    stay_seconds: NotRequired[int | None]
+    """The automation stays on for this long after its trigger or a condition has ended."""
+    when: NotRequired[WhenInput]
+    """The trigger."""
+    zone: NotRequired[str | None]
+    """The time zone of the rule, like `Europe/Berlin`. Default: UTC."""
 
 
 class Run(TypedDict):
@@ -8663,8 +9343,8 @@ class TryInput(TypedDict):
 
     days: NotRequired[int | None]
     """How many days to look back, 1 to 31. Default: 7."""
-    rule: AutomationRuleInput
-    """The rule. Its actions are not run, and require no grant."""
+    rule: RuleEditInput
+    """The rule, or changes to a stored one. Its actions are not run, and require no grant."""
 
 
 Verified = TypedDict(
@@ -8741,6 +9421,8 @@ class Automation(TypedDict):
     """Recent events, oldest first. Empty in list responses."""
     owes: bool
     """Whether the action of the last switch is still pending."""
+    revision: str
+    """Identifies this version of the rule, for a later change."""
     rule: AutomationRule
     """Its rule."""
     sentence: str
@@ -8920,10 +9602,16 @@ ActionAutomationPauseV1Input = PauseInput
 ActionAutomationPauseV1Output = Automation
 ActionAutomationRemoveV1Input = AlarmNameInput
 ActionAutomationRemoveV1Output = AutomationNameInput
-ActionAutomationSetV1Input = AutomationRuleInput
+ActionAutomationSetV1Input = AutomationSetInput
 ActionAutomationSetV1Output = Automation
+ActionBackupRequestV1Input = NothingInput
+ActionBackupRequestV1Output = BackupStatus
+ActionBackupScheduleV1Input = BackupScheduleInput
+ActionBackupScheduleV1Output = BackupStatus
 ActionBackupTakeV1Input = BackupTakeInput
 ActionBackupTakeV1Output = Taken
+ActionBackupUnscheduleV1Input = NothingInput
+ActionBackupUnscheduleV1Output = Nothing
 ActionBlobPutV1Input = BlobPutInput
 ActionBlobPutV1Output = Progress
 ActionBoardFaultV1Input = FaultInput
@@ -9006,6 +9694,10 @@ ActionFolderSnapshotV1Input = FolderTakeInput
 ActionFolderSnapshotV1Output = Concluded
 ActionGrantAddV1Input = GrantAddInput
 ActionGrantAddV1Output = AddOutput
+ActionGrantMoveV1Input = MoveRightsInput
+ActionGrantMoveV1Output = RightsRemoved
+ActionGrantRevokeAllV1Input = RevokeRightsInput
+ActionGrantRevokeAllV1Output = RightsRemoved
 ActionGrantRevokeV1Input = RevokeInput
 ActionGrantRevokeV1Output = Done
 ActionHookCreateV1Input = HookCreateInput
@@ -9016,8 +9708,10 @@ ActionHttpRequestV1Input = HttpRequestInput
 ActionHttpRequestV1Output = HttpAnswer
 ActionImagePrepareV1Input = ImageInput
 ActionImagePrepareV1Output = ImageStatus
-ActionInstructionSubmitV1Input = SubmitInput
+ActionInstructionSubmitV1Input = InstructionSubmitInput
 ActionInstructionSubmitV1Output = SubmitOutput
+ActionInvitationAddV1Input = InvitationInput
+ActionInvitationAddV1Output = Invitation
 ActionJobsCancelManyV1Input = IdsInput
 ActionJobsCancelManyV1Output = JobsChanged
 ActionJobsCancelV1Input = IdInput
@@ -9073,7 +9767,7 @@ ActionMemberDraftTokenV1Output = JoinDraft
 ActionMemberInviteV1Input = InviteInput
 ActionMemberInviteV1Output = Done
 ActionMemberRemoveV1Input = MemberRemoveInput
-ActionMemberRemoveV1Output = Done
+ActionMemberRemoveV1Output = MemberRemoved
 ActionMemberSetV1Input = MemberSetInput
 ActionMemberSetV1Output = Done
 ActionMemberUninviteV1Input = UninviteInput
@@ -9096,14 +9790,28 @@ ActionNodeAcceptClockV1Input = NothingInput
 ActionNodeAcceptClockV1Output = ClockAccepted
 ActionNodeLeaveV1Input = NothingInput
 ActionNodeLeaveV1Output = Left
+ActionNodeOpenV1Input = NothingInput
+ActionNodeOpenV1Output = Entrance
 ActionNodeProceedV1Input = NothingInput
 ActionNodeProceedV1Output = Proceeded
+ActionNodeSalvagedV1Input = SalvagedInput
+ActionNodeSalvagedV1Output = Salvaged
 ActionPackageInstallV1Input = PackageInput
 ActionPackageInstallV1Output = Nothing
 ActionPasswordCreateV1Input = PasswordCreateInput
 ActionPasswordCreateV1Output = PasswordCreated
 ActionPasswordRevokeV1Input = PasswordRevokeInput
 ActionPasswordRevokeV1Output = PasswordRevoked
+ActionPersonAddDeviceV1Input = PersonDeviceInput
+ActionPersonAddDeviceV1Output = DeviceAdded
+ActionPersonAddV1Input = PersonInput
+ActionPersonAddV1Output = PersonAdded
+ActionPersonHomeV1Input = PersonHomeInput
+ActionPersonHomeV1Output = PrivateFolder
+ActionPersonRemoveV1Input = PersonRemoveInput
+ActionPersonRemoveV1Output = PersonRemoved
+ActionPersonSignOutV1Input = PersonSignOutInput
+ActionPersonSignOutV1Output = SignedInDevice
 ActionPluginPageV1Input = PageInput
 ActionPluginPageV1Output = PageOutput
 ActionPolicyRemoveV1Input = PolicyRemoveInput
@@ -9112,6 +9820,14 @@ ActionPolicySetV1Input = PolicySetInput
 ActionPolicySetV1Output = Concluded
 ActionPolicyTestV1Input = PolicySetInput
 ActionPolicyTestV1Output = Trial
+ActionPrivateAddV1Input = PrivateAddInput
+ActionPrivateAddV1Output = FolderChanged
+ActionPrivateKeepV1Input = PrivateKeepInput
+ActionPrivateKeepV1Output = PrivateChanged
+ActionPrivateOpenV1Input = PrivateOpenInput
+ActionPrivateOpenV1Output = FolderChanged
+ActionPrivateRemoveV1Input = PrivateRemoveInput
+ActionPrivateRemoveV1Output = FolderChanged
 ActionProgramActivateV1Input = ProgramActivateInput
 ActionProgramActivateV1Output = Done
 ActionProgramCallV1Input = CallInput
@@ -9131,7 +9847,11 @@ ActionProgramStageV1Output = Done
 ActionReadingsImportV1Input = ReadingsImportInput
 ActionReadingsImportV1Output = Imported
 ActionReadingsKeepV1Input = KeepInput
-ActionReadingsKeepV1Output = KeepOutput
+ActionReadingsKeepV1Output = Concluded
+ActionRecoveryAdoptV1Input = RecoveryInput
+ActionRecoveryAdoptV1Output = Nothing
+ActionRecoveryDraftV1Input = NothingInput
+ActionRecoveryDraftV1Output = RecoveryDraft
 ActionRoleAddV1Input = RoleInput
 ActionRoleAddV1Output = Done
 ActionRoleRemoveV1Input = RoleInput
@@ -9161,8 +9881,8 @@ ActionTitleSetV1Output = Nothing
 ActionTokenCreateV1Input = TokenInput
 ActionTokenCreateV1Output = TokenShown
 ActionTokenIssueV1Input = IssueInput
-ActionTokenIssueV1Output = TokenShown
-ActionTokenRevokeV1Input = TokenInput
+ActionTokenIssueV1Output = Issued
+ActionTokenRevokeV1Input = RevokeTokenInput
 ActionTokenRevokeV1Output = Revoked
 ActionTokenSealV1Input = SealInput
 ActionTokenSealV1Output = Concluded
@@ -9175,13 +9895,13 @@ ActionTrustAddV1Output = Concluded
 ActionTrustRemoveV1Input = TrustRemoveInput
 ActionTrustRemoveV1Output = Concluded
 ActionVdfsCreateEntryV1Input = CreateInput
-ActionVdfsCreateEntryV1Output = Changed
+ActionVdfsCreateEntryV1Output = VdfsChanged
 ActionVdfsDeleteEntryV1Input = EntryInput
-ActionVdfsDeleteEntryV1Output = Changed
+ActionVdfsDeleteEntryV1Output = VdfsChanged
 ActionVdfsIndexEntriesV1Input = IndexInput
 ActionVdfsIndexEntriesV1Output = Indexed
 ActionVdfsMoveEntryV1Input = MoveInput
-ActionVdfsMoveEntryV1Output = Changed
+ActionVdfsMoveEntryV1Output = VdfsChanged
 ActionVdfsMoveFilesV1Input = MoveFilesInput
 ActionVdfsMoveFilesV1Output = MoveStep
 ActionVdfsReadPapersV1Input = ReadPapersInput
@@ -9189,9 +9909,9 @@ ActionVdfsReadPapersV1Output = PapersRead
 ActionVdfsSetEmbeddingsV1Input = VdfsSetInput
 ActionVdfsSetEmbeddingsV1Output = Embedded
 ActionVdfsUpdateMetadataV1Input = UpdateInput
-ActionVdfsUpdateMetadataV1Output = Changed
+ActionVdfsUpdateMetadataV1Output = VdfsChanged
 ActionVdfsWriteSidecarV1Input = WriteInput
-ActionVdfsWriteSidecarV1Output = Changed
+ActionVdfsWriteSidecarV1Output = VdfsChanged
 Entry = ShownEntry
 Event = ShownEvent
 Outcome = ShownOutcome
@@ -9371,6 +10091,8 @@ QueryMqttShowV1Input = NothingInput
 QueryMqttShowV1Output = MqttStatus
 QueryNameListV1Input = NothingInput
 QueryNameListV1Output = Names
+QueryNodeEntranceV1Input = NothingInput
+QueryNodeEntranceV1Output = Entrance
 QueryNodePingV1Input = PingInput
 QueryNodePingV1Output = Pong
 QueryOperationListV1Input = NothingInput
@@ -9379,12 +10101,18 @@ QueryPackageStatusV1Input = NothingInput
 QueryPackageStatusV1Output = Installations
 QueryPasswordListV1Input = NothingInput
 QueryPasswordListV1Output = PasswordList
+QueryPersonEstateV1Input = WhoInput
+QueryPersonEstateV1Output = Estate
+QueryPersonListV1Input = NothingInput
+QueryPersonListV1Output = PeopleList
 QueryPlacementTestV1Input = TestInput
 QueryPlacementTestV1Output = Forecasts
 QueryPolicyGetV1Input = PolicyGetInput
-QueryPolicyGetV1Output = Rule
+QueryPolicyGetV1Output = PolicyShown
 QueryPolicyListV1Input = NothingInput
 QueryPolicyListV1Output = Policies
+QueryPrivateListV1Input = NothingInput
+QueryPrivateListV1Output = PrivateList
 QueryProgramDescribeV1Input = DescribeInput
 QueryProgramDescribeV1Output = ProgramDescription
 QueryProgramKeysV1Input = ProgramKeysInput
@@ -9400,7 +10128,7 @@ QueryProgramShowV1Output = ProgramShown
 QueryReadingsHistoryV1Input = ReadingsHistoryInput
 QueryReadingsHistoryV1Output = HistoryOutput
 QueryReadingsKeepV1Input = NothingInput
-QueryReadingsKeepV1Output = Keep
+QueryReadingsKeepV1Output = KeepOutput
 QueryReadingsListV1Input = ReadingsListInput
 QueryReadingsListV1Output = Readings
 QueryRealmStatusV1Input = NothingInput
@@ -9453,568 +10181,3 @@ QueryVdfsSearchV1Input = QueryVdfsSearchV1SearchInput
 QueryVdfsSearchV1Output = EntryPage
 QueryVdfsSearchWordsV1Input = WordsInput
 QueryVdfsSearchWordsV1Output = WordMatches
-
-
-# Names of released clients.
-ActionActorRequestV1OutputSend = ShownOut
-ActionAlarmSetV1OutputFailingItem = AlarmDelivery
-ActionAlarmTryV1OutputDelivery = AlarmDelivery
-ActionBackupTakeV1InputS3 = S3Input
-ActionBackupTakeV1OutputBackup = Backup
-ActionBackupTakeV1OutputBackupHeader = BackupHeader
-ActionCapsuleCopyV1OutputUnsigned = Unsigned
-ActionCapsuleDrainV1OutputHealth = CapsuleHealth
-ActionCapsuleDrainV1OutputHealthBeingRepaired = AffectedCapsules
-ActionCapsuleDrainV1OutputHealthDegraded = AffectedCapsules
-ActionCapsuleDrainV1OutputHealthLost = AffectedCapsules
-ActionCapsuleDrainV1OutputHealthMember = MemberHealth
-ActionCapsuleDrainV1OutputHealthWarning = PlacementWarning
-ActionCapsuleGcV1OutputMember = CollectedAnswer
-ActionCapsuleGcV1OutputMemberAnswer = Collected
-ActionCapsuleMoveV1OutputUnsigned = Unsigned
-ActionCapsulePutV1OutputUnsigned = Unsigned
-ActionCapsuleRemoveV1OutputUnsigned = Unsigned
-ActionCapsuleVerifyV1OutputMember = CheckedAnswer
-ActionCapsuleVerifyV1OutputMemberAnswer = Checked
-ActionCapsuleWriteV1InputCondition = ConditionInput
-ActionCapsuleWriteV1InputFailure = StepInputPut
-ActionCapsuleWriteV1InputFailure1 = StepInputDelete
-ActionCapsuleWriteV1InputFailure1Delete = CapsuleKeyInput
-ActionCapsuleWriteV1InputFailure2 = StepInputGet
-ActionCapsuleWriteV1InputFailure2Get = CapsuleKeyInput
-ActionCapsuleWriteV1InputFailurePut = PutStepInput
-ActionCapsuleWriteV1InputSuccess = StepInputPut
-ActionCapsuleWriteV1InputSuccess1 = StepInputDelete
-ActionCapsuleWriteV1InputSuccess1Delete = CapsuleKeyInput
-ActionCapsuleWriteV1InputSuccess2 = StepInputGet
-ActionCapsuleWriteV1InputSuccess2Get = CapsuleKeyInput
-ActionCapsuleWriteV1InputSuccessPut = PutStepInput
-ActionCapsuleWriteV1OutputResults = OpOutputPut
-ActionCapsuleWriteV1OutputResults1 = OpOutputDelete
-ActionCapsuleWriteV1OutputResults1Delete = OpOutputDeleteDelete
-ActionCapsuleWriteV1OutputResults2 = OpOutputMounted
-ActionCapsuleWriteV1OutputResults3 = OpOutputGet
-ActionCapsuleWriteV1OutputResults3Get = OpOutputGetGet
-ActionCapsuleWriteV1OutputResults3GetPair = Pair
-ActionCapsuleWriteV1OutputResultsPut = PutOutput
-ActionCredentialsConnectV1InputClient = OauthClientInput
-ActionCredentialsConnectV1OutputUnsigned = Unsigned
-ActionCredentialsDeleteV1OutputUnsigned = Unsigned
-ActionCredentialsStoreV1OutputUnsigned = Unsigned
-ActionExtensionActivateV1InputGrant = PermitInput
-ActionExtensionActivateV1OutputActive = VersionShown
-ActionExtensionActivateV1OutputActiveLimits = Limits
-ActionExtensionActivateV1OutputActivePlacement = ExtensionPlacementLabels
-ActionExtensionActivateV1OutputActiveRequest = RequestShown
-ActionExtensionActivateV1OutputActiveRequestGrant = Permit
-ActionExtensionActivateV1OutputEarlierItem = VersionShown
-ActionExtensionActivateV1OutputEarlierItemLimits = Limits
-ActionExtensionActivateV1OutputEarlierItemPlacement = ExtensionPlacementLabels
-ActionExtensionActivateV1OutputEarlierItemRequest = RequestShown
-ActionExtensionActivateV1OutputEarlierItemRequestGrant = Permit
-ActionExtensionActivateV1OutputGrant = Granted
-ActionExtensionActivateV1OutputGrantGrant = Permit
-ActionExtensionActivateV1OutputInstance = InstanceShown
-ActionExtensionActivateV1OutputInstanceLag = Lag
-ActionExtensionActivateV1OutputStaged = VersionShown
-ActionExtensionActivateV1OutputStagedLimits = Limits
-ActionExtensionActivateV1OutputStagedPlacement = ExtensionPlacementLabels
-ActionExtensionActivateV1OutputStagedRequest = RequestShown
-ActionExtensionActivateV1OutputStagedRequestGrant = Permit
-ActionExtensionDisableV1OutputActive = VersionShown
-ActionExtensionDisableV1OutputActiveLimits = Limits
-ActionExtensionDisableV1OutputActivePlacement = ExtensionPlacementLabels
-ActionExtensionDisableV1OutputActiveRequest = RequestShown
-ActionExtensionDisableV1OutputActiveRequestGrant = Permit
-ActionExtensionDisableV1OutputEarlierItem = VersionShown
-ActionExtensionDisableV1OutputEarlierItemLimits = Limits
-ActionExtensionDisableV1OutputEarlierItemPlacement = ExtensionPlacementLabels
-ActionExtensionDisableV1OutputEarlierItemRequest = RequestShown
-ActionExtensionDisableV1OutputEarlierItemRequestGrant = Permit
-ActionExtensionDisableV1OutputGrant = Granted
-ActionExtensionDisableV1OutputGrantGrant = Permit
-ActionExtensionDisableV1OutputInstance = InstanceShown
-ActionExtensionDisableV1OutputInstanceLag = Lag
-ActionExtensionDisableV1OutputStaged = VersionShown
-ActionExtensionDisableV1OutputStagedLimits = Limits
-ActionExtensionDisableV1OutputStagedPlacement = ExtensionPlacementLabels
-ActionExtensionDisableV1OutputStagedRequest = RequestShown
-ActionExtensionDisableV1OutputStagedRequestGrant = Permit
-ActionExtensionEnableV1OutputActive = VersionShown
-ActionExtensionEnableV1OutputActiveLimits = Limits
-ActionExtensionEnableV1OutputActivePlacement = ExtensionPlacementLabels
-ActionExtensionEnableV1OutputActiveRequest = RequestShown
-ActionExtensionEnableV1OutputActiveRequestGrant = Permit
-ActionExtensionEnableV1OutputEarlierItem = VersionShown
-ActionExtensionEnableV1OutputEarlierItemLimits = Limits
-ActionExtensionEnableV1OutputEarlierItemPlacement = ExtensionPlacementLabels
-ActionExtensionEnableV1OutputEarlierItemRequest = RequestShown
-ActionExtensionEnableV1OutputEarlierItemRequestGrant = Permit
-ActionExtensionEnableV1OutputGrant = Granted
-ActionExtensionEnableV1OutputGrantGrant = Permit
-ActionExtensionEnableV1OutputInstance = InstanceShown
-ActionExtensionEnableV1OutputInstanceLag = Lag
-ActionExtensionEnableV1OutputStaged = VersionShown
-ActionExtensionEnableV1OutputStagedLimits = Limits
-ActionExtensionEnableV1OutputStagedPlacement = ExtensionPlacementLabels
-ActionExtensionEnableV1OutputStagedRequest = RequestShown
-ActionExtensionEnableV1OutputStagedRequestGrant = Permit
-ActionExtensionGrantV1InputGrant = PermitInput
-ActionExtensionGrantV1OutputActive = VersionShown
-ActionExtensionGrantV1OutputActiveLimits = Limits
-ActionExtensionGrantV1OutputActivePlacement = ExtensionPlacementLabels
-ActionExtensionGrantV1OutputActiveRequest = RequestShown
-ActionExtensionGrantV1OutputActiveRequestGrant = Permit
-ActionExtensionGrantV1OutputEarlierItem = VersionShown
-ActionExtensionGrantV1OutputEarlierItemLimits = Limits
-ActionExtensionGrantV1OutputEarlierItemPlacement = ExtensionPlacementLabels
-ActionExtensionGrantV1OutputEarlierItemRequest = RequestShown
-ActionExtensionGrantV1OutputEarlierItemRequestGrant = Permit
-ActionExtensionGrantV1OutputGrant = Granted
-ActionExtensionGrantV1OutputGrantGrant = Permit
-ActionExtensionGrantV1OutputInstance = InstanceShown
-ActionExtensionGrantV1OutputInstanceLag = Lag
-ActionExtensionGrantV1OutputStaged = VersionShown
-ActionExtensionGrantV1OutputStagedLimits = Limits
-ActionExtensionGrantV1OutputStagedPlacement = ExtensionPlacementLabels
-ActionExtensionGrantV1OutputStagedRequest = RequestShown
-ActionExtensionGrantV1OutputStagedRequestGrant = Permit
-ActionExtensionReloadV1OutputActive = VersionShown
-ActionExtensionReloadV1OutputActiveLimits = Limits
-ActionExtensionReloadV1OutputActivePlacement = ExtensionPlacementLabels
-ActionExtensionReloadV1OutputActiveRequest = RequestShown
-ActionExtensionReloadV1OutputActiveRequestGrant = Permit
-ActionExtensionReloadV1OutputEarlierItem = VersionShown
-ActionExtensionReloadV1OutputEarlierItemLimits = Limits
-ActionExtensionReloadV1OutputEarlierItemPlacement = ExtensionPlacementLabels
-ActionExtensionReloadV1OutputEarlierItemRequest = RequestShown
-ActionExtensionReloadV1OutputEarlierItemRequestGrant = Permit
-ActionExtensionReloadV1OutputGrant = Granted
-ActionExtensionReloadV1OutputGrantGrant = Permit
-ActionExtensionReloadV1OutputInstance = InstanceShown
-ActionExtensionReloadV1OutputInstanceLag = Lag
-ActionExtensionReloadV1OutputStaged = VersionShown
-ActionExtensionReloadV1OutputStagedLimits = Limits
-ActionExtensionReloadV1OutputStagedPlacement = ExtensionPlacementLabels
-ActionExtensionReloadV1OutputStagedRequest = RequestShown
-ActionExtensionReloadV1OutputStagedRequestGrant = Permit
-ActionExtensionRevokeV1InputGrant = PermitInput
-ActionExtensionRevokeV1OutputActive = VersionShown
-ActionExtensionRevokeV1OutputActiveLimits = Limits
-ActionExtensionRevokeV1OutputActivePlacement = ExtensionPlacementLabels
-ActionExtensionRevokeV1OutputActiveRequest = RequestShown
-ActionExtensionRevokeV1OutputActiveRequestGrant = Permit
-ActionExtensionRevokeV1OutputEarlierItem = VersionShown
-ActionExtensionRevokeV1OutputEarlierItemLimits = Limits
-ActionExtensionRevokeV1OutputEarlierItemPlacement = ExtensionPlacementLabels
-ActionExtensionRevokeV1OutputEarlierItemRequest = RequestShown
-ActionExtensionRevokeV1OutputEarlierItemRequestGrant = Permit
-ActionExtensionRevokeV1OutputGrant = Granted
-ActionExtensionRevokeV1OutputGrantGrant = Permit
-ActionExtensionRevokeV1OutputInstance = InstanceShown
-ActionExtensionRevokeV1OutputInstanceLag = Lag
-ActionExtensionRevokeV1OutputStaged = VersionShown
-ActionExtensionRevokeV1OutputStagedLimits = Limits
-ActionExtensionRevokeV1OutputStagedPlacement = ExtensionPlacementLabels
-ActionExtensionRevokeV1OutputStagedRequest = RequestShown
-ActionExtensionRevokeV1OutputStagedRequestGrant = Permit
-ActionExtensionRollbackV1OutputActive = VersionShown
-ActionExtensionRollbackV1OutputActiveLimits = Limits
-ActionExtensionRollbackV1OutputActivePlacement = ExtensionPlacementLabels
-ActionExtensionRollbackV1OutputActiveRequest = RequestShown
-ActionExtensionRollbackV1OutputActiveRequestGrant = Permit
-ActionExtensionRollbackV1OutputEarlierItem = VersionShown
-ActionExtensionRollbackV1OutputEarlierItemLimits = Limits
-ActionExtensionRollbackV1OutputEarlierItemPlacement = ExtensionPlacementLabels
-ActionExtensionRollbackV1OutputEarlierItemRequest = RequestShown
-ActionExtensionRollbackV1OutputEarlierItemRequestGrant = Permit
-ActionExtensionRollbackV1OutputGrant = Granted
-ActionExtensionRollbackV1OutputGrantGrant = Permit
-ActionExtensionRollbackV1OutputInstance = InstanceShown
-ActionExtensionRollbackV1OutputInstanceLag = Lag
-ActionExtensionRollbackV1OutputStaged = VersionShown
-ActionExtensionRollbackV1OutputStagedLimits = Limits
-ActionExtensionRollbackV1OutputStagedPlacement = ExtensionPlacementLabels
-ActionExtensionRollbackV1OutputStagedRequest = RequestShown
-ActionExtensionRollbackV1OutputStagedRequestGrant = Permit
-ActionExtensionStageV1InputManifest = ExtensionManifestInput
-ActionExtensionStageV1InputManifestGrant = RequestInput
-ActionExtensionStageV1InputManifestLimits = LimitsInput
-ActionExtensionStageV1InputManifestPlacement = ExtensionPlacementInputLabels
-ActionExtensionStageV1InputSignature = ExtensionSignatureInput
-ActionExtensionStageV1InputUpload = ExtensionUploadInput
-ActionExtensionStageV1OutputActive = VersionShown
-ActionExtensionStageV1OutputActiveLimits = Limits
-ActionExtensionStageV1OutputActivePlacement = ExtensionPlacementLabels
-ActionExtensionStageV1OutputActiveRequest = RequestShown
-ActionExtensionStageV1OutputActiveRequestGrant = Permit
-ActionExtensionStageV1OutputEarlierItem = VersionShown
-ActionExtensionStageV1OutputEarlierItemLimits = Limits
-ActionExtensionStageV1OutputEarlierItemPlacement = ExtensionPlacementLabels
-ActionExtensionStageV1OutputEarlierItemRequest = RequestShown
-ActionExtensionStageV1OutputEarlierItemRequestGrant = Permit
-ActionExtensionStageV1OutputGrant = Granted
-ActionExtensionStageV1OutputGrantGrant = Permit
-ActionExtensionStageV1OutputInstance = InstanceShown
-ActionExtensionStageV1OutputInstanceLag = Lag
-ActionExtensionStageV1OutputStaged = VersionShown
-ActionExtensionStageV1OutputStagedLimits = Limits
-ActionExtensionStageV1OutputStagedPlacement = ExtensionPlacementLabels
-ActionExtensionStageV1OutputStagedRequest = RequestShown
-ActionExtensionStageV1OutputStagedRequestGrant = Permit
-ActionInstructionSubmitV1InputInstruction = InstructionInput
-ActionInstructionSubmitV1OutputOutcome = Given
-ActionJobsCancelManyV1OutputJob = JobStatus
-ActionJobsCancelManyV1OutputRefusedItem = JobRefusal
-ActionJobsDispatchManyV1InputJob = DispatchInput
-ActionJobsDispatchManyV1OutputJob = JobStatus
-ActionJobsDispatchManyV1OutputRefusedItem = JobRefusal
-ActionJobsRetryManyV1OutputJob = JobStatus
-ActionJobsRetryManyV1OutputRefusedItem = JobRefusal
-ActionJobsScheduleV1OutputObstacle = JobWait
-ActionKeysImportV1InputExport = ExportInput
-ActionKeysImportV1OutputUnsigned = Unsigned
-ActionKeysRotateV1OutputUnsigned = Unsigned
-ActionKvCasV1InputExpected = ExpectedInput
-ActionKvTxnV1InputCondition = ConditionInput
-ActionKvTxnV1InputFailure = StepInputPut
-ActionKvTxnV1InputFailure1 = StepInputDelete
-ActionKvTxnV1InputFailure1Delete = CapsuleKeyInput
-ActionKvTxnV1InputFailure2 = StepInputGet
-ActionKvTxnV1InputFailure2Get = CapsuleKeyInput
-ActionKvTxnV1InputFailurePut = PutStepInput
-ActionKvTxnV1InputSuccess = StepInputPut
-ActionKvTxnV1InputSuccess1 = StepInputDelete
-ActionKvTxnV1InputSuccess1Delete = CapsuleKeyInput
-ActionKvTxnV1InputSuccess2 = StepInputGet
-ActionKvTxnV1InputSuccess2Get = CapsuleKeyInput
-ActionKvTxnV1InputSuccessPut = PutStepInput
-ActionKvTxnV1OutputResults = OpOutputPut
-ActionKvTxnV1OutputResults1 = OpOutputDelete
-ActionKvTxnV1OutputResults1Delete = OpOutputDeleteDelete
-ActionKvTxnV1OutputResults2 = OpOutputMounted
-ActionKvTxnV1OutputResults3 = OpOutputGet
-ActionKvTxnV1OutputResults3Get = OpOutputGetGet
-ActionKvTxnV1OutputResults3GetPair = Pair
-ActionKvTxnV1OutputResultsPut = PutOutput
-ActionMailConnectV1InputSource = MailSourceInput
-ActionMailConnectV1OutputUnsigned = Unsigned
-ActionMailDisconnectV1OutputUnsigned = Unsigned
-ActionMailFetchV1InputSource = MailSourceInput
-ActionMcpPickV1OutputUnsigned = Unsigned
-ActionModelsInstallV1InputUpload = ExtensionUploadInput
-ActionModelsInstallV1OutputUnsigned = Unsigned
-ActionModelsRemoveV1OutputUnsigned = Unsigned
-ActionMqttAddV1OutputUnsigned = Unsigned
-ActionMqttOffV1OutputUnsigned = Unsigned
-ActionMqttRemoveV1OutputUnsigned = Unsigned
-ActionMqttSetV1OutputUnsigned = Unsigned
-ActionPolicyRemoveV1OutputUnsigned = Unsigned
-ActionPolicySetV1InputPolicy = PolicyInput
-ActionPolicySetV1InputPolicyPlacement = PolicyPlacementInput
-ActionPolicySetV1InputPolicyTransformItem = TransformInput
-ActionPolicySetV1InputPolicyTransformItemResources = ResourcesInput
-ActionPolicySetV1InputPolicyTransformItemVerification = VerificationInput
-ActionPolicySetV1OutputUnsigned = Unsigned
-ActionPolicyTestV1InputPolicy = PolicyInput
-ActionPolicyTestV1InputPolicyPlacement = PolicyPlacementInput
-ActionPolicyTestV1InputPolicyTransformItem = TransformInput
-ActionPolicyTestV1InputPolicyTransformItemResources = ResourcesInput
-ActionPolicyTestV1InputPolicyTransformItemVerification = VerificationInput
-ActionPolicyTestV1OutputAfter = Rule
-ActionPolicyTestV1OutputAfterPolicy = Policy
-ActionPolicyTestV1OutputAfterPolicyPlacement = PolicyPlacement
-ActionPolicyTestV1OutputAfterPolicyTransformItem = Transform
-ActionPolicyTestV1OutputAfterPolicyTransformItemResources = Resources
-ActionPolicyTestV1OutputAfterPolicyTransformItemVerification = Verification
-ActionPolicyTestV1OutputBefore = Rule
-ActionPolicyTestV1OutputBeforePolicy = Policy
-ActionPolicyTestV1OutputBeforePolicyPlacement = PolicyPlacement
-ActionPolicyTestV1OutputBeforePolicyTransformItem = Transform
-ActionPolicyTestV1OutputBeforePolicyTransformItemResources = Resources
-ActionPolicyTestV1OutputBeforePolicyTransformItemVerification = Verification
-ActionPolicyTestV1OutputSample = Sample
-ActionProgramCallV1OutputEvent = Emitted
-ActionProgramStageV1InputManifest = ProgramManifestInput
-ActionProgramStageV1InputSignature = ProgramSignatureInput
-ActionTokenSealV1OutputUnsigned = Unsigned
-ActionTrustAddV1OutputUnsigned = Unsigned
-ActionTrustRemoveV1OutputUnsigned = Unsigned
-ActionVdfsCreateEntryV1InputUpload = ExtensionUploadInput
-ActionVdfsIndexEntriesV1OutputUnreadItem = ActionVdfsIndexEntriesV1Unread
-ActionVdfsSetEmbeddingsV1InputEntry = EntryEmbeddingInput
-ActionVdfsWriteSidecarV1InputUpload = ExtensionUploadInput
-EntryCheckpoint = ShownCheckpoint
-EntryInstruction = ShownInstruction
-EntryInstructionOutcome = ShownOutcome
-EntryInstructionOutcomeEvent = ShownEvent
-EntryOutcome = ShownOutcome
-EntryOutcomeEvent = ShownEvent
-OutcomeEvent = ShownEvent
-QueryActorHistoryV1OutputSteps = ShownStepBegun
-QueryActorHistoryV1OutputSteps1 = ShownStepMessage
-QueryActorHistoryV1OutputSteps1Failure = ShownFailure
-QueryActorHistoryV1OutputSteps1From = ShownSenderKey
-QueryActorHistoryV1OutputSteps1From1 = ShownSenderActor
-QueryActorHistoryV1OutputSteps1From2 = ShownSenderTimer
-QueryActorHistoryV1OutputSteps1From3 = ShownSenderTopic
-QueryActorHistoryV1OutputSteps1From4 = ShownSenderUnknown
-QueryActorHistoryV1OutputSteps1Send = ShownOut
-QueryActorHistoryV1OutputSteps2 = ShownStepRollback
-QueryActorHistoryV1OutputSteps2Failure = ShownFailure
-QueryActorHistoryV1OutputSteps2Send = ShownOut
-QueryActorHistoryV1OutputSteps3 = ShownStepMigrated
-QueryActorHistoryV1OutputSteps3Failure = ShownFailure
-QueryActorHistoryV1OutputSteps3Send = ShownOut
-QueryActorHistoryV1OutputSteps4 = ShownStepUnknown
-QueryActorHistoryV1OutputSteps4Failure = ShownFailure
-QueryActorHistoryV1OutputSteps4Send = ShownOut
-QueryActorHistoryV1OutputStepsFailure = ShownFailure
-QueryActorHistoryV1OutputStepsSend = ShownOut
-QueryActorLettersV1OutputLetter = ShownLetter
-QueryActorLettersV1OutputLetterFailure = ShownFailure
-QueryActorLettersV1OutputLetterFrom = ShownSenderKey
-QueryActorLettersV1OutputLetterFrom1 = ShownSenderActor
-QueryActorLettersV1OutputLetterFrom2 = ShownSenderTimer
-QueryActorLettersV1OutputLetterFrom3 = ShownSenderTopic
-QueryActorLettersV1OutputLetterFrom4 = ShownSenderUnknown
-QueryActorListV1OutputActor = ShownActor
-QueryActorLogsV1OutputLine = LoggedLine
-QueryActorReplayV1OutputFirstDifference = Difference
-QueryActorStateV1OutputInfo = ShownActor
-QueryActorSubscriptionsV1InputAfter = AfterTopicInput
-QueryActorSubscriptionsV1OutputSubscription = ShownSubscription
-QueryActorTimersV1OutputTimer = ShownTimer
-QueryActorUpgradeV1OutputLast = ShownUpgraded
-QueryActorUpgradeV1OutputLastFailure = ShownFailure
-QueryActorUpgradeV1OutputUpgrade = ShownUpgrading
-QueryAiOcrV1InputPages = OcrPagesInput
-QueryAiOcrV1InputUpload = ExtensionUploadInput
-QueryAiOcrV1OutputAttachment = OcrAttachment
-QueryAiOcrV1OutputLine = OcrLine
-QueryAiOcrV1OutputLineBox = OcrBox
-QueryAiOcrV1OutputPage = OcrPage
-QueryAiProvidersV1OutputPrompts = PromptProvider
-QueryAlarmListV1OutputAlarm = AlarmShown
-QueryAlarmListV1OutputAlarmFailingItem = AlarmDelivery
-QueryAlarmListV1OutputHindrance = Hindrance
-QueryAlarmShowV1OutputAlarm = AlarmShown
-QueryAlarmShowV1OutputAlarmFailingItem = AlarmDelivery
-QueryAlarmShowV1OutputHistoryItem = AlarmNotice
-QueryAlarmShowV1OutputHistoryItemDelivery = AlarmDelivery
-QueryAuditListV1OutputGrant = AuditGrant
-QueryAuditListV1OutputRecord = AuditRecord
-QueryBackupStatusV1OutputLast = LastBackup
-QueryBackupStatusV1OutputSchedule = BackupSchedule
-QueryCapsuleExplainV1OutputAgain = Again
-QueryCapsuleExplainV1OutputAgainDecision = Decision
-QueryCapsuleExplainV1OutputAgainDecisionScheme = SchemeReplicate
-QueryCapsuleExplainV1OutputAgainDecisionScheme1 = SchemeErasure
-QueryCapsuleExplainV1OutputAgainDecisionScheme1Erasure = Stripe
-QueryCapsuleExplainV1OutputDecided = Run
-QueryCapsuleExplainV1OutputDecidedDecision = Decision
-QueryCapsuleExplainV1OutputDecidedDecisionScheme = SchemeReplicate
-QueryCapsuleExplainV1OutputDecidedDecisionScheme1 = SchemeErasure
-QueryCapsuleExplainV1OutputDecidedDecisionScheme1Erasure = Stripe
-QueryCapsuleExplainV1OutputDecidedFacts = Facts
-QueryCapsuleExplainV1OutputDecidedFactsCapsule = CapsuleFacts
-QueryCapsuleExplainV1OutputDecidedFactsNode = NodeFacts
-QueryCapsuleExplainV1OutputDecidedLayout = Layout
-QueryCapsuleExplainV1OutputDecidedLayoutStripe = Stripe
-QueryCapsuleExplainV1OutputLayout = Layout
-QueryCapsuleExplainV1OutputLayoutStripe = Stripe
-QueryCapsuleExplainV1OutputMember = Keeper
-QueryCapsuleExplainV1OutputNow = Run
-QueryCapsuleExplainV1OutputNowDecision = Decision
-QueryCapsuleExplainV1OutputNowDecisionScheme = SchemeReplicate
-QueryCapsuleExplainV1OutputNowDecisionScheme1 = SchemeErasure
-QueryCapsuleExplainV1OutputNowDecisionScheme1Erasure = Stripe
-QueryCapsuleExplainV1OutputNowFacts = Facts
-QueryCapsuleExplainV1OutputNowFactsCapsule = CapsuleFacts
-QueryCapsuleExplainV1OutputNowFactsNode = NodeFacts
-QueryCapsuleExplainV1OutputNowLayout = Layout
-QueryCapsuleExplainV1OutputNowLayoutStripe = Stripe
-QueryCapsuleHealthV1OutputBeingRepaired = AffectedCapsules
-QueryCapsuleHealthV1OutputDegraded = AffectedCapsules
-QueryCapsuleHealthV1OutputLost = AffectedCapsules
-QueryCapsuleHealthV1OutputMember = MemberHealth
-QueryCapsuleHealthV1OutputWarning = PlacementWarning
-QueryCapsuleListV1OutputCapsule = Capsule
-QueryCapsuleListV1OutputCapsuleResult = Measure
-QueryCapsuleStatV1OutputCapsule = Capsule
-QueryCapsuleStatV1OutputCapsuleResult = Measure
-QueryCapsuleStatusV1OutputMember = ReportAnswer
-QueryCapsuleStatusV1OutputMemberAnswer = Report
-QueryCommandListV1OutputCommand = CommandShown
-QueryCommandListV1OutputMachine = Target
-QueryCredentialsListV1OutputCredential = Credential
-QueryCredentialsListV1OutputCredentialClient = OauthClient
-QueryDeviceListV1OutputDevice = Device
-QueryDeviceListV1OutputPlugin = PluginShown
-QueryDeviceListV1OutputPluginDenial = Denial
-QueryDeviceListV1OutputPluginLogItem = LineShown
-QueryDoctorCheckV1OutputCheck = DoctorCheck
-QueryDoctorCheckV1OutputFinding = DoctorFinding
-QueryEventsSubscribeV1OutputEvent = Published
-QueryExtensionAuditV1OutputCall = Called
-QueryExtensionListV1OutputExtension = Extension
-QueryExtensionListV1OutputExtensionActive = VersionShown
-QueryExtensionListV1OutputExtensionActiveLimits = Limits
-QueryExtensionListV1OutputExtensionActivePlacement = ExtensionPlacementLabels
-QueryExtensionListV1OutputExtensionActiveRequest = RequestShown
-QueryExtensionListV1OutputExtensionActiveRequestGrant = Permit
-QueryExtensionListV1OutputExtensionEarlierItem = VersionShown
-QueryExtensionListV1OutputExtensionEarlierItemLimits = Limits
-QueryExtensionListV1OutputExtensionEarlierItemPlacement = ExtensionPlacementLabels
-QueryExtensionListV1OutputExtensionEarlierItemRequest = RequestShown
-QueryExtensionListV1OutputExtensionEarlierItemRequestGrant = Permit
-QueryExtensionListV1OutputExtensionGrant = Granted
-QueryExtensionListV1OutputExtensionGrantGrant = Permit
-QueryExtensionListV1OutputExtensionInstance = InstanceShown
-QueryExtensionListV1OutputExtensionInstanceLag = Lag
-QueryExtensionListV1OutputExtensionStaged = VersionShown
-QueryExtensionListV1OutputExtensionStagedLimits = Limits
-QueryExtensionListV1OutputExtensionStagedPlacement = ExtensionPlacementLabels
-QueryExtensionListV1OutputExtensionStagedRequest = RequestShown
-QueryExtensionListV1OutputExtensionStagedRequestGrant = Permit
-QueryExtensionLogsV1OutputLine = LogLine
-QueryGrantListV1OutputGrant = Grant
-QueryHouseShowV1OutputLastBackup = LastBackup
-QueryHouseShowV1OutputMachine = Machine
-QueryHouseShowV1OutputNeed = Need
-QueryHouseShowV1OutputReads = Reads
-QueryJobsGroupV1OutputCounts = JobCounts
-QueryJobsListV1OutputJob = ShownJob
-QueryJobsListV1OutputJobProgress = JobProgress
-QueryJobsListV1OutputJobWaits = JobWait
-QueryJobsOverviewV1OutputCounts = JobCounts
-QueryJobsOverviewV1OutputEntered = JobCounts
-QueryJobsOverviewV1OutputGroup = JobGroup
-QueryJobsOverviewV1OutputGroupCounts = JobCounts
-QueryJobsOverviewV1OutputRules = JobRules
-QueryJobsOverviewV1OutputWaitingItem = JobsWaiting
-QueryJobsOverviewV1OutputWaitingItemWaits = JobWait
-QueryJobsOverviewV1OutputWorker = ShownWorker
-QueryJobsOverviewV1OutputWorkerRunningItem = RunningJob
-QueryJobsOverviewV1OutputWorkerRunningItemProgress = JobProgress
-QueryJobsPollV1InputHeldItem = JobHeldInput
-QueryJobsSchedulesV1OutputSchedule = ShownSchedule
-QueryJobsSchedulesV1OutputScheduleObstacle = JobWait
-QueryJobsShowV1OutputProgress = JobProgress
-QueryJobsShowV1OutputWaits = JobWait
-QueryJobsTypesV1OutputType = JobType
-QueryKvListV1OutputItem = Item
-QueryLeasesGetV1OutputLease = ShownLease
-QueryLeasesListV1OutputLease = ShownLease
-QueryLogExplainV1OutputCallShown = CallShown
-QueryLogExplainV1OutputDelivery = DeliveryShown
-QueryLogExplainV1OutputDeliveryFailure = ShownFailure
-QueryLogExplainV1OutputDeliveryStep = ShownStepBegun
-QueryLogExplainV1OutputDeliveryStep1 = ShownStepMessage
-QueryLogExplainV1OutputDeliveryStep1Failure = ShownFailure
-QueryLogExplainV1OutputDeliveryStep1From = ShownSenderKey
-QueryLogExplainV1OutputDeliveryStep1From1 = ShownSenderActor
-QueryLogExplainV1OutputDeliveryStep1From2 = ShownSenderTimer
-QueryLogExplainV1OutputDeliveryStep1From3 = ShownSenderTopic
-QueryLogExplainV1OutputDeliveryStep1From4 = ShownSenderUnknown
-QueryLogExplainV1OutputDeliveryStep1Send = ShownOut
-QueryLogExplainV1OutputDeliveryStep2 = ShownStepRollback
-QueryLogExplainV1OutputDeliveryStep2Failure = ShownFailure
-QueryLogExplainV1OutputDeliveryStep2Send = ShownOut
-QueryLogExplainV1OutputDeliveryStep3 = ShownStepMigrated
-QueryLogExplainV1OutputDeliveryStep3Failure = ShownFailure
-QueryLogExplainV1OutputDeliveryStep3Send = ShownOut
-QueryLogExplainV1OutputDeliveryStep4 = ShownStepUnknown
-QueryLogExplainV1OutputDeliveryStep4Failure = ShownFailure
-QueryLogExplainV1OutputDeliveryStep4Send = ShownOut
-QueryLogExplainV1OutputDeliveryStepFailure = ShownFailure
-QueryLogExplainV1OutputDeliveryStepSend = ShownOut
-QueryLogExplainV1OutputEvent = ShownEvent
-QueryLogExplainV1OutputInstruction = InstructionShown
-QueryLogExplainV1OutputInstructionCall = CallShown
-QueryLogExplainV1OutputInstructionGrant = GrantShown
-QueryLogExplainV1OutputInstructionOutcome = ShownOutcome
-QueryLogExplainV1OutputInstructionOutcomeEvent = ShownEvent
-QueryLogExplainV1OutputInstructionWrite = ChangeShown
-QueryLogExplainV1OutputInstructionWriteKey = BytesShown
-QueryLogExplainV1OutputInstructionWriteNew = BytesShown
-QueryLogExplainV1OutputInstructionWriteOld = BytesShown
-QueryLogExplainV1OutputLog = LogShown
-QueryLogExplainV1OutputRecordedItem = ShownOutcome
-QueryLogExplainV1OutputRecordedItemEvent = ShownEvent
-QueryLogListV1OutputEntry = ShownEntry
-QueryLogListV1OutputEntryCheckpoint = ShownCheckpoint
-QueryLogListV1OutputEntryInstruction = ShownInstruction
-QueryLogListV1OutputEntryInstructionOutcome = ShownOutcome
-QueryLogListV1OutputEntryInstructionOutcomeEvent = ShownEvent
-QueryLogListV1OutputEntryOutcome = ShownOutcome
-QueryLogListV1OutputEntryOutcomeEvent = ShownEvent
-QueryLogVerifyV1OutputFrom = VerifyRangeCheckpoint
-QueryMailAccountsV1OutputAccount = MailAccount
-QueryMailParseV1InputPiece = PieceInput
-QueryMailParseV1InputUpload = ExtensionUploadInput
-QueryMailParseV1OutputAttachment = Attachment
-QueryMailParseV1OutputCcItem = Mailbox
-QueryMailParseV1OutputFromItem = Mailbox
-QueryMailParseV1OutputHeader = Header
-QueryMailParseV1OutputToItem = Mailbox
-QueryMcpToolsV1OutputPicks = McpPicks
-QueryMcpToolsV1OutputTool = McpTool
-QueryMcpToolsV1OutputToolOperation = Descriptor
-QueryMcpToolsV1OutputToolOperationGrant = GrantNeeded
-QueryMemberListV1OutputInvite = InviteShown
-QueryMemberListV1OutputMember = MemberShown
-QueryMemberListV1OutputMemberLive = MemberNow
-QueryModelsListV1OutputModel = ListedModel
-QueryMqttShowV1OutputBroker = Broker
-QueryMqttShowV1OutputInputs = Input
-QueryMqttShowV1OutputTrouble = MqttTrouble
-QueryNameListV1OutputName = Named
-QueryOperationListV1OutputOperation = Descriptor
-QueryOperationListV1OutputOperationGrant = GrantNeeded
-QueryPlacementTestV1OutputCapsule = Forecast
-QueryPlacementTestV1OutputCapsuleAfter = Layout
-QueryPlacementTestV1OutputCapsuleAfterStripe = Stripe
-QueryPlacementTestV1OutputCapsuleBefore = Layout
-QueryPlacementTestV1OutputCapsuleBeforeStripe = Stripe
-QueryPlacementTestV1OutputCapsuleDecision = Decision
-QueryPlacementTestV1OutputCapsuleDecisionScheme = SchemeReplicate
-QueryPlacementTestV1OutputCapsuleDecisionScheme1 = SchemeErasure
-QueryPlacementTestV1OutputCapsuleDecisionScheme1Erasure = Stripe
-QueryPolicyGetV1OutputPolicy = Policy
-QueryPolicyGetV1OutputPolicyPlacement = PolicyPlacement
-QueryPolicyGetV1OutputPolicyTransformItem = Transform
-QueryPolicyGetV1OutputPolicyTransformItemResources = Resources
-QueryPolicyGetV1OutputPolicyTransformItemVerification = Verification
-QueryPolicyListV1OutputPolicy = Rule
-QueryPolicyListV1OutputPolicyPolicy = Policy
-QueryPolicyListV1OutputPolicyPolicyPlacement = PolicyPlacement
-QueryPolicyListV1OutputPolicyPolicyTransformItem = Transform
-QueryPolicyListV1OutputPolicyPolicyTransformItemResources = Resources
-QueryPolicyListV1OutputPolicyPolicyTransformItemVerification = Verification
-QueryProgramListV1OutputProgram = Program
-QueryProgramListV1OutputProgramActive = Image
-QueryProgramListV1OutputProgramDisabled = Disabled
-QueryProgramListV1OutputProgramStaged = Image
-QueryProgramListV1OutputProgramVersion = Image
-QueryProgramLogsV1OutputLine = LoggedLine
-QueryProgramShowV1OutputActive = Image
-QueryProgramShowV1OutputDisabled = Disabled
-QueryProgramShowV1OutputStaged = Image
-QueryProgramShowV1OutputVersion = Image
-QueryReadingsListV1OutputReading = Reading
-QueryRealmStatusV1OutputActors = Actors
-QueryRealmStatusV1OutputGuests = Guests
-QueryRoleListV1OutputMember = Member
-QuerySemanticsShowV1OutputMember = MemberSemantics
-QuerySessionListV1OutputSession = Session
-QuerySpokeListV1OutputHub = Link
-QuerySpokeListV1OutputRefusedItem = Refused
-QuerySpokeListV1OutputSpoke = SpokeShown
-QueryTokenListV1OutputToken = Listed
-QueryTrustListV1OutputPublisher = Publisher
-QueryVdfsListEntriesV1OutputEntry = VdfsEntry
-QueryVdfsListSidecarsV1OutputSidecar = Sidecar
-QueryVdfsSearchSimilarV1OutputResult = SimilarEntry
-QueryVdfsSearchSimilarV1OutputResultEntry = VdfsEntry
-QueryVdfsSearchV1OutputEntry = VdfsEntry

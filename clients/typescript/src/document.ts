@@ -87,7 +87,7 @@ export interface Operations {
     input: components["schemas"]["ActionAlarmRemoveV1Input"];
     output: components["schemas"]["ActionAlarmRemoveV1Output"];
   };
-  /** Sets an alarm on a series or on problems, or replaces its rule. Also requires the grant to read what it watches. Requires the grant sys/alarm at the path that the input gives (name). */
+  /** Sets an alarm on a series or on problems, or changes the named fields of its rule. Also requires the grant to read what it watches. Requires the grant sys/alarm at the path that the input gives (name). */
   "action:alarm.set.v1": {
     input: components["schemas"]["ActionAlarmSetV1Input"];
     output: components["schemas"]["ActionAlarmSetV1Output"];
@@ -107,25 +107,40 @@ export interface Operations {
     input: components["schemas"]["ActionAppSignOutV1Input"];
     output: components["schemas"]["ActionAppSignOutV1Output"];
   };
-  /** Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name). */
+  /** Pauses or resumes an automation. A device that only it holds returns to its safe state. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.pause.v1": {
     input: components["schemas"]["ActionAutomationPauseV1Input"];
     output: components["schemas"]["ActionAutomationPauseV1Output"];
   };
-  /** Removes an automation, and revokes its grants. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name). */
+  /** Removes an automation, and revokes its grants. A device that only it holds returns to its safe state. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.remove.v1": {
     input: components["schemas"]["ActionAutomationRemoveV1Input"];
     output: components["schemas"]["ActionAutomationRemoveV1Output"];
   };
-  /** Creates or replaces an automation. Also requires the grants to read its series and to run its actions. Requires the grant sys/automation at the path that the input gives (name). */
+  /** Creates an automation, or changes the named fields of its rule. Also requires the grants to read its series and to run its actions. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.set.v1": {
     input: components["schemas"]["ActionAutomationSetV1Input"];
     output: components["schemas"]["ActionAutomationSetV1Output"];
+  };
+  /** Asks the machine that runs the schedule for a backup now, and does not wait for it. Requires the grant sys/snapshot. */
+  "action:backup.request.v1": {
+    input: components["schemas"]["ActionBackupRequestV1Input"];
+    output: components["schemas"]["ActionBackupRequestV1Output"];
+  };
+  /** Sets or changes the backup schedule of the house. Requires the grant sys/put at /.althing. */
+  "action:backup.schedule.v1": {
+    input: components["schemas"]["ActionBackupScheduleV1Input"];
+    output: components["schemas"]["ActionBackupScheduleV1Output"];
   };
   /** Writes a backup of the realm to a file or folder on this node's machine, or to a bucket. Requires the grant sys/snapshot. */
   "action:backup.take.v1": {
     input: components["schemas"]["ActionBackupTakeV1Input"];
     output: components["schemas"]["ActionBackupTakeV1Output"];
+  };
+  /** Ends the backup schedule. The backups stay. Requires the grant sys/put at /.althing. */
+  "action:backup.unschedule.v1": {
+    input: components["schemas"]["ActionBackupUnscheduleV1Input"];
+    output: components["schemas"]["ActionBackupUnscheduleV1Output"];
   };
   /** Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Requires the grant sys/blob_put. */
   "action:blob.put.v1": {
@@ -332,10 +347,20 @@ export interface Operations {
     input: components["schemas"]["ActionGrantAddV1Input"];
     output: components["schemas"]["ActionGrantAddV1Output"];
   };
+  /** Moves the grants, roles and programs of a key to another, unless that could lock you out. It requires sys/grants, sys/status, sys/programs and the grants for these changes too. Requires the grant sys/grant. */
+  "action:grant.move.v1": {
+    input: components["schemas"]["ActionGrantMoveV1Input"];
+    output: components["schemas"]["ActionGrantMoveV1Output"];
+  };
   /** Removes a grant. Requires the grant sys/revoke. */
   "action:grant.revoke.v1": {
     input: components["schemas"]["ActionGrantRevokeV1Input"];
     output: components["schemas"]["ActionGrantRevokeV1Output"];
+  };
+  /** Revokes all grants and roles of a key, unless that could lock you out, and gives its programs to a founder. It requires sys/grants, sys/status, sys/programs and sys/role_remove too. Requires the grant sys/revoke. */
+  "action:grant.revoke_all.v1": {
+    input: components["schemas"]["ActionGrantRevokeAllV1Input"];
+    output: components["schemas"]["ActionGrantRevokeAllV1Output"];
   };
   /** Makes a secret address at which an app takes webhooks. It is shown only once. Requires the grant sys/put at /.althing/hooks/. */
   "action:hook.create.v1": {
@@ -361,6 +386,11 @@ export interface Operations {
   "action:instruction.submit.v1": {
     input: components["schemas"]["ActionInstructionSubmitV1Input"];
     output: components["schemas"]["ActionInstructionSubmitV1Output"];
+  };
+  /** Invites one machine, and returns its join token. Making it an owner requires sys/grant too. Requires the grant sys/member_invite. */
+  "action:invitation.add.v1": {
+    input: components["schemas"]["ActionInvitationAddV1Input"];
+    output: components["schemas"]["ActionInvitationAddV1Output"];
   };
   /** Cancels an open job, or dismisses a dead letter. Requires the grant sys/jobs.cancel. */
   "action:jobs.cancel.v1": {
@@ -397,7 +427,7 @@ export interface Operations {
     input: components["schemas"]["ActionJobsRetryManyV1Input"];
     output: components["schemas"]["ActionJobsRetryManyV1Output"];
   };
-  /** Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Requires the grant sys/jobs.schedule at the path that the input gives (name). */
+  /** Creates a schedule, or changes the given fields. The caller also needs the grants to dispatch its jobs. Requires the grant sys/jobs.schedule at the path that the input gives (name). */
   "action:jobs.schedule.v1": {
     input: components["schemas"]["ActionJobsScheduleV1Input"];
     output: components["schemas"]["ActionJobsScheduleV1Output"];
@@ -462,7 +492,7 @@ export interface Operations {
     input: components["schemas"]["ActionLeasesRenewV1Input"];
     output: components["schemas"]["ActionLeasesRenewV1Output"];
   };
-  /** Has one node follow an IMAP mailbox from now on. Replaces an account of that name. Requires the grant sys/put at /.althing/mail/ACCOUNT. */
+  /** Has one node follow an IMAP mailbox from now on. For a connected one, changes the given fields. Requires the grant sys/put at /.althing/mail/ACCOUNT. */
   "action:mail.connect.v1": {
     input: components["schemas"]["ActionMailConnectV1Input"];
     output: components["schemas"]["ActionMailConnectV1Output"];
@@ -497,7 +527,7 @@ export interface Operations {
     input: components["schemas"]["ActionMemberInviteV1Input"];
     output: components["schemas"]["ActionMemberInviteV1Output"];
   };
-  /** Removes a member permanently, once the others have its files. Repeat it while the cause is `handing-over`. Requires the grant sys/member_remove. */
+  /** Removes a member permanently, once the others have its files, and ends its grants. Repeat it while the cause is `handing-over`. Requires the grant sys/member_remove. */
   "action:member.remove.v1": {
     input: components["schemas"]["ActionMemberRemoveV1Input"];
     output: components["schemas"]["ActionMemberRemoveV1Output"];
@@ -522,7 +552,7 @@ export interface Operations {
     input: components["schemas"]["ActionModelsRemoveV1Input"];
     output: components["schemas"]["ActionModelsRemoveV1Output"];
   };
-  /** Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Replaces an input of that name. Requires the grant sys/put at /.althing/mqtt/inputs/NAME. */
+  /** Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Changes only the named fields. Requires the grant sys/put at /.althing/mqtt/inputs/NAME. */
   "action:mqtt.add.v1": {
     input: components["schemas"]["ActionMqttAddV1Input"];
     output: components["schemas"]["ActionMqttAddV1Output"];
@@ -542,7 +572,7 @@ export interface Operations {
     input: components["schemas"]["ActionMqttRemoveV1Input"];
     output: components["schemas"]["ActionMqttRemoveV1Output"];
   };
-  /** Sets the MQTT broker that receives all readings of the realm. Replaces all earlier settings. Requires the grant sys/put at /.althing/mqtt/broker. */
+  /** Sets the MQTT broker that receives all readings of the realm. Changes only the named fields. Requires the grant sys/put at /.althing/mqtt/broker. */
   "action:mqtt.set.v1": {
     input: components["schemas"]["ActionMqttSetV1Input"];
     output: components["schemas"]["ActionMqttSetV1Output"];
@@ -557,10 +587,20 @@ export interface Operations {
     input: components["schemas"]["ActionNodeLeaveV1Input"];
     output: components["schemas"]["ActionNodeLeaveV1Output"];
   };
+  /** Opens a restored or recovered realm: people get in, and devices, mail and notices go on. Requires the grant sys/grant. */
+  "action:node.open.v1": {
+    input: components["schemas"]["ActionNodeOpenV1Input"];
+    output: components["schemas"]["ActionNodeOpenV1Output"];
+  };
   /** Lets the running members go on without those that may have later writes. Only for the caller local. Requires the grant node/proceed. */
   "action:node.proceed.v1": {
     input: components["schemas"]["ActionNodeProceedV1Input"];
     output: components["schemas"]["ActionNodeProceedV1Output"];
+  };
+  /** Ends the reminder of a state that a restore has replaced, if the realm has all its files again, or if you discard them. Only for the caller local. Requires the grant sys/status. */
+  "action:node.salvaged.v1": {
+    input: components["schemas"]["ActionNodeSalvagedV1Input"];
+    output: components["schemas"]["ActionNodeSalvagedV1Output"];
   };
   /** Starts to install a package that ships with the node's binary. An extension is only staged. Requires the grant sys/put at /.althing. */
   "action:package.install.v1": {
@@ -577,6 +617,31 @@ export interface Operations {
     input: components["schemas"]["ActionPasswordRevokeV1Input"];
     output: components["schemas"]["ActionPasswordRevokeV1Output"];
   };
+  /** Adds a person with a new id, a first token and a private folder. It requires sys/grants and sys/role_add too. Requires the grant sys/grant. */
+  "action:person.add.v1": {
+    input: components["schemas"]["ActionPersonAddV1Input"];
+    output: components["schemas"]["ActionPersonAddV1Output"];
+  };
+  /** Makes a token for one more device of the caller. Only an owner may name somebody else. Requires no grant. */
+  "action:person.add_device.v1": {
+    input: components["schemas"]["ActionPersonAddDeviceV1Input"];
+    output: components["schemas"]["ActionPersonAddDeviceV1Output"];
+  };
+  /** Gives a person who has none a private folder. Only an owner may name somebody else. Requires no grant. */
+  "action:person.home.v1": {
+    input: components["schemas"]["ActionPersonHomeV1Input"];
+    output: components["schemas"]["ActionPersonHomeV1Output"];
+  };
+  /** Ends a person's access on all their devices. It requires sys/revoke and sys/role_remove too. Requires the grant sys/grant. */
+  "action:person.remove.v1": {
+    input: components["schemas"]["ActionPersonRemoveV1Input"];
+    output: components["schemas"]["ActionPersonRemoveV1Output"];
+  };
+  /** Ends one device of the caller on every member. Only an owner may name somebody else. Requires no grant. */
+  "action:person.sign_out.v1": {
+    input: components["schemas"]["ActionPersonSignOutV1Input"];
+    output: components["schemas"]["ActionPersonSignOutV1Output"];
+  };
   /** Renders the page of a plugin, and returns a single-use address for showing it in a browser frame. Requires the grant sys/status. */
   "action:plugin.page.v1": {
     input: components["schemas"]["ActionPluginPageV1Input"];
@@ -587,7 +652,7 @@ export interface Operations {
     input: components["schemas"]["ActionPolicyRemoveV1Input"];
     output: components["schemas"]["ActionPolicyRemoveV1Output"];
   };
-  /** Sets the policy of a prefix, and pins its modules. Requires the grant sys/put at /.althing. */
+  /** Changes the named fields of the policy of a prefix, and pins its modules. Requires the grant sys/put at /.althing. */
   "action:policy.set.v1": {
     input: components["schemas"]["ActionPolicySetV1Input"];
     output: components["schemas"]["ActionPolicySetV1Output"];
@@ -596,6 +661,26 @@ export interface Operations {
   "action:policy.test.v1": {
     input: components["schemas"]["ActionPolicyTestV1Input"];
     output: components["schemas"]["ActionPolicyTestV1Output"];
+  };
+  /** Makes a folder private, or gives a private one more holders. It requires sys/grants too. Requires the grant sys/grant. */
+  "action:private.add.v1": {
+    input: components["schemas"]["ActionPrivateAddV1Input"];
+    output: components["schemas"]["ActionPrivateAddV1Output"];
+  };
+  /** Keeps the paths of some exclusive grants private after these end. It requires sys/grants too. Requires the grant sys/grant. */
+  "action:private.keep.v1": {
+    input: components["schemas"]["ActionPrivateKeepV1Input"];
+    output: components["schemas"]["ActionPrivateKeepV1Output"];
+  };
+  /** Lets the grants for parent folders apply in a private folder again. It requires sys/grants and sys/revoke too. Requires the grant sys/grant. */
+  "action:private.open.v1": {
+    input: components["schemas"]["ActionPrivateOpenV1Input"];
+    output: components["schemas"]["ActionPrivateOpenV1Output"];
+  };
+  /** Takes a folder from one holder. The folder stays private. It requires sys/grants too. Requires the grant sys/revoke. */
+  "action:private.remove.v1": {
+    input: components["schemas"]["ActionPrivateRemoveV1Input"];
+    output: components["schemas"]["ActionPrivateRemoveV1Output"];
   };
   /** Switches a program to its staged image, from this entry on. Requires the grant sys/activate at the path that the input gives (program). */
   "action:program.activate.v1": {
@@ -642,10 +727,20 @@ export interface Operations {
     input: components["schemas"]["ActionReadingsImportV1Input"];
     output: components["schemas"]["ActionReadingsImportV1Output"];
   };
-  /** Sets how many days the history of readings is kept. Requires the grant sys/put. */
+  /** Changes how many days the history of readings is kept. Omitted periods stay as they are. Requires the grant sys/put. */
   "action:readings.keep.v1": {
     input: components["schemas"]["ActionReadingsKeepV1Input"];
     output: components["schemas"]["ActionReadingsKeepV1Output"];
+  };
+  /** Makes a key the recovery key of a realm that has none. That key may do everything. Requires the grant sys/grant. */
+  "action:recovery.adopt.v1": {
+    input: components["schemas"]["ActionRecoveryAdoptV1Input"];
+    output: components["schemas"]["ActionRecoveryAdoptV1Output"];
+  };
+  /** Makes the words of a recovery key. They become valid once action:recovery.adopt.v1 has their key. Requires the grant sys/grant. */
+  "action:recovery.draft.v1": {
+    input: components["schemas"]["ActionRecoveryDraftV1Input"];
+    output: components["schemas"]["ActionRecoveryDraftV1Output"];
   };
   /** Gives a key a role, and with it all grants of the role. Requires the grant sys/role_add. */
   "action:role.add.v1": {
@@ -692,7 +787,7 @@ export interface Operations {
     input: components["schemas"]["ActionSwitchDemandV1Input"];
     output: components["schemas"]["ActionSwitchDemandV1Output"];
   };
-  /** Ends a change by hand, so that the rules of a device take over. Requires the grant sys/status and mqtt.publish. */
+  /** Ends a change by hand, so that the rules of a device take over, or else its safe state. Requires the grant sys/status and mqtt.publish. */
   "action:switch.release.v1": {
     input: components["schemas"]["ActionSwitchReleaseV1Input"];
     output: components["schemas"]["ActionSwitchReleaseV1Output"];
@@ -717,7 +812,7 @@ export interface Operations {
     input: components["schemas"]["ActionTokenCreateV1Input"];
     output: components["schemas"]["ActionTokenCreateV1Output"];
   };
-  /** Makes a token that every node accepts. It requires sys/grants and sys/grant too. Requires the grant sys/role_add. */
+  /** Makes a token that every node accepts. Giving it grants requires sys/grant too, and copying a role's requires sys/grants. Requires the grant sys/role_add. */
   "action:token.issue.v1": {
     input: components["schemas"]["ActionTokenIssueV1Input"];
     output: components["schemas"]["ActionTokenIssueV1Output"];
@@ -917,7 +1012,7 @@ export interface Operations {
     input: components["schemas"]["QueryAutomationTryV1Input"];
     output: components["schemas"]["QueryAutomationTryV1Output"];
   };
-  /** Shows the last good backup of the realm, and the state of the schedule. Requires the grant sys/status. */
+  /** Shows the last good backup of the realm, and its schedule. Requires the grant sys/status. */
   "query:backup.status.v1": {
     input: components["schemas"]["QueryBackupStatusV1Input"];
     output: components["schemas"]["QueryBackupStatusV1Output"];
@@ -1237,6 +1332,11 @@ export interface Operations {
     input: components["schemas"]["QueryNameListV1Input"];
     output: components["schemas"]["QueryNameListV1Output"];
   };
+  /** Says whether the realm is closed after a restore, and who gets in when it is open. Requires the grant sys/grants. */
+  "query:node.entrance.v1": {
+    input: components["schemas"]["QueryNodeEntranceV1Input"];
+    output: components["schemas"]["QueryNodeEntranceV1Output"];
+  };
   /** Repeats a text, and names the caller's key and the node's version. Requires no grant. */
   "query:node.ping.v1": {
     input: components["schemas"]["QueryNodePingV1Input"];
@@ -1257,6 +1357,16 @@ export interface Operations {
     input: components["schemas"]["QueryPasswordListV1Input"];
     output: components["schemas"]["QueryPasswordListV1Output"];
   };
+  /** Names what a person would leave behind. Requires the grant sys/grant. */
+  "query:person.estate.v1": {
+    input: components["schemas"]["QueryPersonEstateV1Input"];
+    output: components["schemas"]["QueryPersonEstateV1Output"];
+  };
+  /** Lists the caller with their devices, and with sys/grants everybody else. Requires no grant. */
+  "query:person.list.v1": {
+    input: components["schemas"]["QueryPersonListV1Input"];
+    output: components["schemas"]["QueryPersonListV1Output"];
+  };
   /** Runs an uploaded placement program on a page of files. Also requires sys/list and sys/members. Requires the grant sys/stage. */
   "query:placement.test.v1": {
     input: components["schemas"]["QueryPlacementTestV1Input"];
@@ -1271,6 +1381,11 @@ export interface Operations {
   "query:policy.list.v1": {
     input: components["schemas"]["QueryPolicyListV1Input"];
     output: components["schemas"]["QueryPolicyListV1Output"];
+  };
+  /** Lists the private folders and their holders. Requires the grant sys/grants. */
+  "query:private.list.v1": {
+    input: components["schemas"]["QueryPrivateListV1Input"];
+    output: components["schemas"]["QueryPrivateListV1Output"];
   };
   /** Describes what a program accepts: calls and queries of a contract, or messages of actors. Requires the grant sys/programs. */
   "query:program.describe.v1": {
@@ -1525,10 +1640,16 @@ export interface components {
         ActionAutomationPauseV1Output: components["schemas"]["Automation"];
         ActionAutomationRemoveV1Input: components["schemas"]["AlarmNameInput"];
         ActionAutomationRemoveV1Output: components["schemas"]["AutomationNameInput"];
-        ActionAutomationSetV1Input: components["schemas"]["AutomationRuleInput"];
+        ActionAutomationSetV1Input: components["schemas"]["AutomationSetInput"];
         ActionAutomationSetV1Output: components["schemas"]["Automation"];
+        ActionBackupRequestV1Input: components["schemas"]["NothingInput"];
+        ActionBackupRequestV1Output: components["schemas"]["BackupStatus"];
+        ActionBackupScheduleV1Input: components["schemas"]["BackupScheduleInput"];
+        ActionBackupScheduleV1Output: components["schemas"]["BackupStatus"];
         ActionBackupTakeV1Input: components["schemas"]["BackupTakeInput"];
         ActionBackupTakeV1Output: components["schemas"]["Taken"];
+        ActionBackupUnscheduleV1Input: components["schemas"]["NothingInput"];
+        ActionBackupUnscheduleV1Output: components["schemas"]["Nothing"];
         ActionBlobPutV1Input: components["schemas"]["BlobPutInput"];
         ActionBlobPutV1Output: components["schemas"]["Progress"];
         ActionBoardFaultV1Input: components["schemas"]["FaultInput"];
@@ -1611,6 +1732,10 @@ export interface components {
         ActionFolderSnapshotV1Output: components["schemas"]["Concluded"];
         ActionGrantAddV1Input: components["schemas"]["GrantAddInput"];
         ActionGrantAddV1Output: components["schemas"]["AddOutput"];
+        ActionGrantMoveV1Input: components["schemas"]["MoveRightsInput"];
+        ActionGrantMoveV1Output: components["schemas"]["RightsRemoved"];
+        ActionGrantRevokeAllV1Input: components["schemas"]["RevokeRightsInput"];
+        ActionGrantRevokeAllV1Output: components["schemas"]["RightsRemoved"];
         ActionGrantRevokeV1Input: components["schemas"]["RevokeInput"];
         ActionGrantRevokeV1Output: components["schemas"]["Done"];
         ActionHookCreateV1Input: components["schemas"]["HookCreateInput"];
@@ -1630,8 +1755,10 @@ export interface components {
             /** @description The operation's name, such as `action:mqtt.publish.v1`. */
             operation: string;
         };
-        ActionInstructionSubmitV1Input: components["schemas"]["SubmitInput"];
+        ActionInstructionSubmitV1Input: components["schemas"]["InstructionSubmitInput"];
         ActionInstructionSubmitV1Output: components["schemas"]["SubmitOutput"];
+        ActionInvitationAddV1Input: components["schemas"]["InvitationInput"];
+        ActionInvitationAddV1Output: components["schemas"]["Invitation"];
         ActionJobsCancelManyV1Input: components["schemas"]["IdsInput"];
         ActionJobsCancelManyV1Output: components["schemas"]["JobsChanged"];
         ActionJobsCancelV1Input: components["schemas"]["IdInput"];
@@ -1687,7 +1814,7 @@ export interface components {
         ActionMemberInviteV1Input: components["schemas"]["InviteInput"];
         ActionMemberInviteV1Output: components["schemas"]["Done"];
         ActionMemberRemoveV1Input: components["schemas"]["MemberRemoveInput"];
-        ActionMemberRemoveV1Output: components["schemas"]["Done"];
+        ActionMemberRemoveV1Output: components["schemas"]["MemberRemoved"];
         ActionMemberSetV1Input: components["schemas"]["MemberSetInput"];
         ActionMemberSetV1Output: components["schemas"]["Done"];
         ActionMemberUninviteV1Input: components["schemas"]["UninviteInput"];
@@ -1710,14 +1837,28 @@ export interface components {
         ActionNodeAcceptClockV1Output: components["schemas"]["ClockAccepted"];
         ActionNodeLeaveV1Input: components["schemas"]["NothingInput"];
         ActionNodeLeaveV1Output: components["schemas"]["Left"];
+        ActionNodeOpenV1Input: components["schemas"]["NothingInput"];
+        ActionNodeOpenV1Output: components["schemas"]["Entrance"];
         ActionNodeProceedV1Input: components["schemas"]["NothingInput"];
         ActionNodeProceedV1Output: components["schemas"]["Proceeded"];
+        ActionNodeSalvagedV1Input: components["schemas"]["SalvagedInput"];
+        ActionNodeSalvagedV1Output: components["schemas"]["Salvaged"];
         ActionPackageInstallV1Input: components["schemas"]["PackageInput"];
         ActionPackageInstallV1Output: components["schemas"]["Nothing"];
         ActionPasswordCreateV1Input: components["schemas"]["PasswordCreateInput"];
         ActionPasswordCreateV1Output: components["schemas"]["PasswordCreated"];
         ActionPasswordRevokeV1Input: components["schemas"]["PasswordRevokeInput"];
         ActionPasswordRevokeV1Output: components["schemas"]["PasswordRevoked"];
+        ActionPersonAddDeviceV1Input: components["schemas"]["PersonDeviceInput"];
+        ActionPersonAddDeviceV1Output: components["schemas"]["DeviceAdded"];
+        ActionPersonAddV1Input: components["schemas"]["PersonInput"];
+        ActionPersonAddV1Output: components["schemas"]["PersonAdded"];
+        ActionPersonHomeV1Input: components["schemas"]["PersonHomeInput"];
+        ActionPersonHomeV1Output: components["schemas"]["PrivateFolder"];
+        ActionPersonRemoveV1Input: components["schemas"]["PersonRemoveInput"];
+        ActionPersonRemoveV1Output: components["schemas"]["PersonRemoved"];
+        ActionPersonSignOutV1Input: components["schemas"]["PersonSignOutInput"];
+        ActionPersonSignOutV1Output: components["schemas"]["SignedInDevice"];
         ActionPluginPageV1Input: components["schemas"]["PageInput"];
         ActionPluginPageV1Output: components["schemas"]["PageOutput"];
         ActionPolicyRemoveV1Input: components["schemas"]["PolicyRemoveInput"];
@@ -1726,6 +1867,14 @@ export interface components {
         ActionPolicySetV1Output: components["schemas"]["Concluded"];
         ActionPolicyTestV1Input: components["schemas"]["PolicySetInput"];
         ActionPolicyTestV1Output: components["schemas"]["Trial"];
+        ActionPrivateAddV1Input: components["schemas"]["PrivateAddInput"];
+        ActionPrivateAddV1Output: components["schemas"]["FolderChanged"];
+        ActionPrivateKeepV1Input: components["schemas"]["PrivateKeepInput"];
+        ActionPrivateKeepV1Output: components["schemas"]["PrivateChanged"];
+        ActionPrivateOpenV1Input: components["schemas"]["PrivateOpenInput"];
+        ActionPrivateOpenV1Output: components["schemas"]["FolderChanged"];
+        ActionPrivateRemoveV1Input: components["schemas"]["PrivateRemoveInput"];
+        ActionPrivateRemoveV1Output: components["schemas"]["FolderChanged"];
         ActionProgramActivateV1Input: components["schemas"]["ProgramActivateInput"];
         ActionProgramActivateV1Output: components["schemas"]["Done"];
         ActionProgramCallV1Input: components["schemas"]["CallInput"];
@@ -1745,7 +1894,11 @@ export interface components {
         ActionReadingsImportV1Input: components["schemas"]["ReadingsImportInput"];
         ActionReadingsImportV1Output: components["schemas"]["Imported"];
         ActionReadingsKeepV1Input: components["schemas"]["KeepInput"];
-        ActionReadingsKeepV1Output: components["schemas"]["KeepOutput"];
+        ActionReadingsKeepV1Output: components["schemas"]["Concluded"];
+        ActionRecoveryAdoptV1Input: components["schemas"]["RecoveryInput"];
+        ActionRecoveryAdoptV1Output: components["schemas"]["Nothing"];
+        ActionRecoveryDraftV1Input: components["schemas"]["NothingInput"];
+        ActionRecoveryDraftV1Output: components["schemas"]["RecoveryDraft"];
         ActionRoleAddV1Input: components["schemas"]["RoleInput"];
         ActionRoleAddV1Output: components["schemas"]["Done"];
         ActionRoleRemoveV1Input: components["schemas"]["RoleInput"];
@@ -1775,8 +1928,8 @@ export interface components {
         ActionTokenCreateV1Input: components["schemas"]["TokenInput"];
         ActionTokenCreateV1Output: components["schemas"]["TokenShown"];
         ActionTokenIssueV1Input: components["schemas"]["IssueInput"];
-        ActionTokenIssueV1Output: components["schemas"]["TokenShown"];
-        ActionTokenRevokeV1Input: components["schemas"]["TokenInput"];
+        ActionTokenIssueV1Output: components["schemas"]["Issued"];
+        ActionTokenRevokeV1Input: components["schemas"]["RevokeTokenInput"];
         ActionTokenRevokeV1Output: components["schemas"]["Revoked"];
         ActionTokenSealV1Input: components["schemas"]["SealInput"];
         ActionTokenSealV1Output: components["schemas"]["Concluded"];
@@ -1789,9 +1942,9 @@ export interface components {
         ActionTrustRemoveV1Input: components["schemas"]["TrustRemoveInput"];
         ActionTrustRemoveV1Output: components["schemas"]["Concluded"];
         ActionVdfsCreateEntryV1Input: components["schemas"]["CreateInput"];
-        ActionVdfsCreateEntryV1Output: components["schemas"]["Changed"];
+        ActionVdfsCreateEntryV1Output: components["schemas"]["VdfsChanged"];
         ActionVdfsDeleteEntryV1Input: components["schemas"]["EntryInput"];
-        ActionVdfsDeleteEntryV1Output: components["schemas"]["Changed"];
+        ActionVdfsDeleteEntryV1Output: components["schemas"]["VdfsChanged"];
         ActionVdfsIndexEntriesV1Input: components["schemas"]["IndexInput"];
         ActionVdfsIndexEntriesV1Output: components["schemas"]["Indexed"];
         /** @description An entry whose content was not read. If the caller may write the entry, its name and metadata are indexed. */
@@ -1802,7 +1955,7 @@ export interface components {
             reason: string;
         };
         ActionVdfsMoveEntryV1Input: components["schemas"]["MoveInput"];
-        ActionVdfsMoveEntryV1Output: components["schemas"]["Changed"];
+        ActionVdfsMoveEntryV1Output: components["schemas"]["VdfsChanged"];
         ActionVdfsMoveFilesV1Input: components["schemas"]["MoveFilesInput"];
         ActionVdfsMoveFilesV1Output: components["schemas"]["MoveStep"];
         ActionVdfsReadPapersV1Input: components["schemas"]["ReadPapersInput"];
@@ -1810,9 +1963,9 @@ export interface components {
         ActionVdfsSetEmbeddingsV1Input: components["schemas"]["VdfsSetInput"];
         ActionVdfsSetEmbeddingsV1Output: components["schemas"]["Embedded"];
         ActionVdfsUpdateMetadataV1Input: components["schemas"]["UpdateInput"];
-        ActionVdfsUpdateMetadataV1Output: components["schemas"]["Changed"];
+        ActionVdfsUpdateMetadataV1Output: components["schemas"]["VdfsChanged"];
         ActionVdfsWriteSidecarV1Input: components["schemas"]["WriteInput"];
-        ActionVdfsWriteSidecarV1Output: components["schemas"]["Changed"];
+        ActionVdfsWriteSidecarV1Output: components["schemas"]["VdfsChanged"];
         /** @description A program's self-description. */
         ActorDescription: {
             /**
@@ -1822,6 +1975,17 @@ export interface components {
             description?: unknown;
             /** @description The log index at which the read was served. */
             index: number;
+        };
+        /** @description A step whose replay differs from its record. */
+        ActorDifference: {
+            /** @description The field's value in the history. */
+            recorded: string;
+            /** @description The field's value in the replay. */
+            replayed: string;
+            /** @description The step that differs. */
+            step: number;
+            /** @description The field of the step that differs. */
+            what: string;
         };
         /** @description Selects a page of an actor's history. */
         ActorHistoryInput: {
@@ -2029,9 +2193,7 @@ export interface components {
         AlarmList: {
             /** @description The alarms, sorted by name. */
             alarms: components["schemas"]["AlarmShown"][];
-            /** @description A setup problem that prevents series alarms from being set or firing. */
-            hindrance?: components["schemas"]["Hindrance"] | null;
-            /** @description The number of alarms that cannot fire because of `hindrance`. */
+            /** @description The number of alarms that cannot fire, because their records cannot be read. They are not listed. */
             stalled: number;
         };
         /** @description Identifies an alarm or an automation. */
@@ -2055,7 +2217,7 @@ export interface components {
             /** @description Whether notices are still pending. The alarm remains listed until they are delivered. */
             owes: boolean;
         };
-        /** @description An alarm's rule. It replaces any existing rule with this name. */
+        /** @description A new alarm, or a change of a stored one. */
         AlarmSetInput: {
             /** @description Triggers above this value, in the series' current unit. */
             above?: components["schemas"]["LimitInput"] | null;
@@ -2065,32 +2227,23 @@ export interface components {
             calm_seconds?: number | null;
             /** @description How long the condition must hold before the alarm fires. Default: 0, or 20 with `needs`. */
             for_seconds?: number | null;
-            /**
-             * @description Whether to publish the alarm at the realm's MQTT broker.
-             * @default false
-             */
+            /** @description For a sensor that is on or off: triggers in this state. Replaces the limits. */
+            is?: components["schemas"]["SensorStateInput"] | null;
+            /** @description Whether to publish the alarm at the realm's MQTT broker. */
             mqtt?: boolean;
             /** @description The alarm's name: 1 to 64 characters from `a-z 0-9 - _`. */
             name: string;
-            /**
-             * @description Whether to send a notice for each problem that `althing status` shows. Such an alarm has no series and no limits.
-             * @default false
-             */
+            /** @description Whether to send a notice for each problem that `althing status` shows. Such an alarm has no series and no limits. */
             needs?: boolean;
-            /**
-             * @description The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`.
-             * @default
-             */
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
+            /** @description The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`. */
             series?: string;
-            /**
-             * @description Whether to trigger when the series stops reporting values.
-             * @default false
-             */
-            silent?: boolean;
-            /**
-             * @description Names of up to four credentials, each with the address of a webhook.
-             * @default []
-             */
+            /** @description Whether to trigger when the series stops reporting values. Default: true. */
+            silent?: boolean | null;
+            /** @description Names of up to four credentials, each with the address of a webhook. */
             webhooks?: string[];
         };
         /** @description An alarm. */
@@ -2114,6 +2267,11 @@ export interface components {
              * @default false
              */
             needs: boolean;
+            /**
+             * @description Identifies this version of the rule, for a later change.
+             * @default
+             */
+            revision: string;
             /** @description A human-readable description of the rule. */
             rule: string;
             /** @description The series that it watches. Empty for an alarm on problems. */
@@ -2355,10 +2513,7 @@ export interface components {
         };
         /** @description An automation with its current state. */
         Automation: {
-            /**
-             * @description The public key of its author, in hexadecimal.
-             * @default
-             */
+            /** @description The public key of its author, in hexadecimal. */
             author: string;
             /** @description The name of its author. */
             by: string;
@@ -2374,6 +2529,11 @@ export interface components {
             history: components["schemas"]["AutomationEvent"][];
             /** @description Whether the action of the last switch is still pending. */
             owes: boolean;
+            /**
+             * @description Identifies this version of the rule, for a later change.
+             * @default
+             */
+            revision: string;
             /** @description Its rule. */
             rule: components["schemas"]["AutomationRule"];
             /** @description A human-readable description of the rule. */
@@ -2425,7 +2585,7 @@ export interface components {
             /** @description Degrees east. */
             longitude: number;
         };
-        /** @description The rule of an automation. It replaces any existing rule with this name. */
+        /** @description The rule of an automation. */
         AutomationRule: {
             /** @description Whether all trigger series must be beyond the limit. By default, one is enough. */
             all?: boolean;
@@ -2436,8 +2596,8 @@ export interface components {
             /** @description Additional actions for switching on. All actions run concurrently. */
             also_on?: components["schemas"]["Action"][];
             /**
-             * @description Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
-             *     set.
+             * @description Additional series to compare with the limit in `when`. A `*` in any trigger series stands for all that match,
+             *     now or later.
              */
             also_series?: string[];
             /** @description Trigger only when the value crosses the limit, so that setting the rule does not fire it. */
@@ -2478,8 +2638,8 @@ export interface components {
             /** @description The time zone of the rule, like `Europe/Berlin`. Default: UTC. */
             zone: string | null;
         };
-        /** @description The rule of an automation. It replaces any existing rule with this name. */
-        AutomationRuleInput: {
+        /** @description A change of a rule, and the safe states that it needs. */
+        AutomationSetInput: {
             /** @description Whether all trigger series must be beyond the limit. By default, one is enough. */
             all?: boolean;
             /** @description More conditions. All must hold. */
@@ -2489,36 +2649,36 @@ export interface components {
             /** @description Additional actions for switching on. All actions run concurrently. */
             also_on?: components["schemas"]["ActionInput"][];
             /**
-             * @description Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
-             *     set.
+             * @description Additional series to compare with the limit in `when`. A `*` in any trigger series stands for all that match,
+             *     now or later.
              */
             also_series?: string[];
             /** @description Trigger only when the value crosses the limit, so that setting the rule does not fire it. */
             crossing?: boolean;
             /** @description The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days. */
             days?: components["schemas"]["WeekdayInput"][];
-            /**
-             * @description The trigger must hold for this long before the automation switches on.
-             * @default 0
-             */
+            /** @description Settings for the rule's devices that have no safe state yet. They are stored only together with the rule. */
+            devices?: components["schemas"]["DeviceSetInput"][];
+            /** @description The trigger must hold for this long before the automation switches on. */
             for_seconds?: number;
-            /**
-             * @description The minimum time between two actions.
-             * @default 0
-             */
+            /** @description The minimum time between two actions. */
             gap_seconds?: number;
             /** @description 1 to 64 characters from `a-z 0-9 - _`. */
             name: string;
             /** @description Runs when the automation switches off. */
             off?: components["schemas"]["ActionInput"] | null;
             /** @description Runs when the automation switches on. */
-            on: components["schemas"]["ActionInput"];
+            on?: components["schemas"]["ActionInput"];
             /** @description Outside this daily window, the automation is off. */
             only_between?: components["schemas"]["WindowInput"] | null;
             /** @description A condition that must hold for the automation to be on. */
             only_if?: components["schemas"]["ProvisoInput"] | null;
             /** @description The location for sunrise and sunset times. Default: copied from another rule. */
             place?: components["schemas"]["AutomationPlaceInput"] | null;
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
             /**
              * @description What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
              *     notice, otherwise `keep`. A device with a safe state enters it regardless.
@@ -2527,7 +2687,7 @@ export interface components {
             /** @description The automation stays on for this long after its trigger or a condition has ended. */
             stay_seconds?: number | null;
             /** @description The trigger. */
-            when: components["schemas"]["WhenInput"];
+            when?: components["schemas"]["WhenInput"];
             /** @description The time zone of the rule, like `Europe/Berlin`. Default: UTC. */
             zone?: string | null;
         };
@@ -2600,16 +2760,55 @@ export interface components {
             /** @description The last attempt's error and how to fix it, separated by a semicolon. Absent after a success. */
             trouble?: string | null;
         };
+        /** @description A new schedule, or a change of the stored one. */
+        BackupScheduleInput: {
+            /** @description The access key id of the bucket. Default: the stored one. */
+            access_key?: string | null;
+            /** @description The time of day, like `03:00`. If it is empty, the interval counts from the last backup. */
+            at?: string;
+            /** @description Whether the backups hold the contents of files. */
+            capsules?: boolean;
+            /** @description The server of the bucket, like `https://s3.example.org`. */
+            endpoint?: string;
+            /** @description The time from one backup to the next, like `24h`. */
+            interval?: string;
+            /** @description For how many days to keep each day's last backup. */
+            keep_daily?: number;
+            /** @description How many of the newest backups to keep. */
+            keep_last?: number;
+            /** @description For how many weeks to keep each week's last backup. */
+            keep_weekly?: number;
+            /** @description The id of the member that takes the backups. At first, the one that was asked. */
+            member?: number;
+            /** @description The region of the bucket. */
+            region?: string;
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
+            /** @description The secret access key of the bucket, which is sealed with the realm keys. Default: the stored one. */
+            secret_key?: string | null;
+            /** @description A folder on the machine `member`, or `s3://BUCKET/FOLDER`. */
+            to?: string;
+            /** @description Whether to back up in the clear while the realm has no recovery key. */
+            unencrypted?: boolean;
+            /** @description The time zone of `at`. Empty for that of the machine. */
+            zone?: string;
+        };
         /** @description The realm's backup status. */
         BackupStatus: {
+            /** @description The places that hold unencrypted backups. */
+            clear?: components["schemas"]["ClearPlace"][];
             /** @description Present if the newest backup cannot be restored in full. */
             flaw?: components["schemas"]["BackupFlaw"] | null;
             /** @description The last good backup, manual or scheduled. */
             last?: components["schemas"]["LastBackup"] | null;
             /** @description The realm's public recovery key, if any. */
             recovery_key?: string | null;
-            /** @description The schedule, if a member has one. */
+            /** @description The state of the schedule, once a member runs it. */
             schedule?: components["schemas"]["BackupSchedule"] | null;
+            /** @description The settings of the schedule, if there is one. */
+            settings?: components["schemas"]["ScheduleShown"] | null;
         };
         /** @description A backup to take. */
         BackupTakeInput: {
@@ -2618,7 +2817,7 @@ export interface components {
              * @default false
              */
             no_capsules?: boolean;
-            /** @description How to reach the bucket. Default: `[backup]` in the node's settings. Only for the caller `local`. */
+            /** @description How to reach the bucket. Default: as for the schedule. Only for the caller `local`. */
             s3?: components["schemas"]["S3Input"] | null;
             /**
              * @description Add the secret keys of the node and of its callers. Only for the caller `local`.
@@ -2626,10 +2825,15 @@ export interface components {
              */
             secrets?: boolean;
             /**
-             * @description The destination: an absolute file or folder path on the node's machine, or `s3://BUCKET/FOLDER`. Default: the
-             *     node's `backup.to` setting. Only for the caller `local`.
+             * @description The destination: an absolute file or folder path on the node's machine, or `s3://BUCKET/FOLDER`. Default: that
+             *     of the schedule. Only for the caller `local`.
              */
             to?: string | null;
+            /**
+             * @description Back up even if the realm has no recovery key. Only for the caller `local`.
+             * @default false
+             */
+            unencrypted?: boolean;
         };
         /** @description A sound for the buzzer. */
         BeepInput: {
@@ -2686,6 +2890,8 @@ export interface components {
             base64?: string | null;
             /** @description Total number of bytes. */
             bytes: number;
+            /** @description How many bytes precede those shown. They are the same in the old and the new value. */
+            offset?: number;
             /** @description The bytes as text, if readable. */
             text?: string | null;
         };
@@ -3049,6 +3255,8 @@ export interface components {
         };
         /** @description A key that was written. */
         ChangeShown: {
+            /** @description The bytes of the longer value from the first difference to the last. Absent unless there are two values. */
+            differs?: components["schemas"]["LogDifference"] | null;
             /** @description The key. */
             key: components["schemas"]["BytesShown"];
             /** @description The keyspace, which belongs to a program or to the state machine itself. */
@@ -3057,15 +3265,6 @@ export interface components {
             new?: components["schemas"]["BytesShown"] | null;
             /** @description The previous value. Absent if the key did not exist. */
             old?: components["schemas"]["BytesShown"] | null;
-        };
-        /** @description An entry after a change. */
-        Changed: {
-            /** @description The UUID. */
-            id: string;
-            /** @description Index of the log entry that made the change. */
-            index: number;
-            /** @description The final path, which may have a numeric suffix added by `on_conflict`. */
-            path: string;
         };
         /** @description The moves to check. */
         CheckMoveInput: {
@@ -3123,6 +3322,13 @@ export interface components {
             /** @description The text, up to 256 KiB. */
             text: string;
         };
+        /** @description A file or folder with backups that anybody can read. */
+        ClearPlace: {
+            /** @description The id of the member on whose machine it is. */
+            member: number;
+            /** @description Its path. */
+            to: string;
+        };
         /** @description The result of confirming this machine's clock. */
         ClockAccepted: {
             /** @description How far the log's clock is ahead of this machine's clock, in microseconds. */
@@ -3133,6 +3339,8 @@ export interface components {
             /** @description The session id, as listed by query:session.list.v1. */
             session: number;
         };
+        /** @description Why a realm is closed. */
+        ClosedBy: "restore" | "drill";
         /** @description The result of garbage collection on one node. */
         Collected: {
             /** @description The stored size of the deleted chunks. */
@@ -3382,6 +3590,8 @@ export interface components {
             receiver?: string | null;
             /** @description The only addresses that may receive the secret. */
             receivers?: string[];
+            /** @description Identifies this version of its settings, for a later change. */
+            revision?: string;
             /** @description The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch. */
             since_us?: number | null;
             /** @description For `oauth`: `connected`, `failing` while refreshes are retried, or `reconnect` if the user must log in again. */
@@ -3575,6 +3785,13 @@ export interface components {
             /** @description Its name. */
             name: string;
         };
+        /** @description A new device. */
+        DeviceAdded: {
+            /** @description Its public key. */
+            key: string;
+            /** @description Its token. It is shown only once. */
+            token: string;
+        };
         /** @description An extension's demand on a device. It replaces that extension's previous demand. */
         DeviceDemandInput: {
             /** @description The series, among the manifest's `readings`, that must have fresh values. Default: all of them. */
@@ -3630,14 +3847,20 @@ export interface components {
         DeviceSetInput: {
             /** @description How long a manual override lasts, up to 31 days. Default: unchanged, initially one hour. */
             by_hand_seconds?: number | null;
+            /** @description Whether the role `household` may switch it. A change needs `sys/grant` or `sys/revoke`. Default: unchanged. */
+            household?: boolean | null;
+            /** @description If the device is outside the safe state now, it stays there until a person says otherwise. */
+            keep?: boolean;
             /** @description `DEVICE/NAME`. */
             name: string;
-            /** @description The state to enter when any rule demands it, or a rule's sensor is unreliable. */
+            /** @description The state that the device is in unless a live rule, an extension or a change by hand holds it in the other. */
             safe: components["schemas"]["SafeStateInput"];
         };
         /** @description A manual switch request. */
         DeviceSwitchInput: {
-            /** @description Override duration, up to 31 days. Afterwards the rules take over, or the device switches back if none applies. */
+            /** @description The change lasts until a person says otherwise or a rule fires, even if the node stops. */
+            for_ever?: boolean;
+            /** @description Override duration, up to 31 days. Afterwards the rules take over, or else the safe state. */
             for_seconds?: number | null;
             /** @description `DEVICE/NAME`. */
             name: string;
@@ -3683,17 +3906,6 @@ export interface components {
              * @default []
              */
             tasks: components["schemas"]["TaskStatus"][];
-        };
-        /** @description A step whose replay differs from its record. */
-        Difference: {
-            /** @description The field's value in the history. */
-            recorded: string;
-            /** @description The field's value in the replay. */
-            replayed: string;
-            /** @description The step that differs. */
-            step: number;
-            /** @description The field of the step that differs. */
-            what: string;
         };
         /** @description The entry that disabled a program. */
         Disabled: {
@@ -3845,7 +4057,7 @@ export interface components {
             dependent: number;
             /** @description The health of all capsules. */
             health: components["schemas"]["CapsuleHealth"];
-            /** @description Whether this node rejects member removals that would lose files. Older releases do not. */
+            /** @description Always true: this node rejects member removals that would lose files. */
             is_guarded?: boolean;
         };
         /** @description The text to embed. */
@@ -3913,6 +4125,13 @@ export interface components {
         Encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
         /** @description How stored chunks are encrypted. */
         EncryptionInput: "aes-256-gcm" | "chacha20-poly1305" | "none";
+        /** @description Whether the realm is closed, and who gets in when it is open. */
+        Entrance: {
+            /** @description The tokens, links and webhooks that the open realm accepts. */
+            access: components["schemas"]["RestoredAccess"];
+            /** @description Why the realm is closed. Absent if it is open. */
+            closed_by?: components["schemas"]["ClosedBy"] | null;
+        };
         Entry: components["schemas"]["ShownEntry"];
         /** @description An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes. */
         EntryEmbeddingInput: {
@@ -3939,7 +4158,7 @@ export interface components {
         };
         /** @description Why a request failed. */
         Error: {
-            /** @description A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`, `would-lose-files`, `handing-over`. */
+            /** @description A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`, `would-lose-files`, `handing-over`, `removed`. */
             cause?: string;
             grant?: components["schemas"]["MissingGrant"];
             /**
@@ -3951,6 +4170,11 @@ export interface components {
             message: string;
             /** @description Milliseconds after which it is worth trying again, if the node can tell. */
             retry_after_ms?: number;
+        };
+        /** @description What depends on a person's rights. */
+        Estate: {
+            /** @description Private folders, programs, schedules, automations and links, each like `the automation heat`. */
+            things: string[];
         };
         Event: components["schemas"]["ShownEvent"];
         /** @description The position of an event in the log. */
@@ -4257,6 +4481,17 @@ export interface components {
              */
             wait_s?: number;
         };
+        /** @description A folder whose privacy has changed. */
+        FolderChanged: {
+            /** @description Index of the last log entry. Absent if nothing was written. */
+            index?: number | null;
+            /** @description What else the user should know. */
+            notes?: string[];
+            /** @description Its path, as the grants spell it. */
+            path: string;
+            /** @description With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails. */
+            unsigned?: components["schemas"]["GrantSubmitInput"][];
+        };
         /** @description A folder as its parent shows it. Subfolders count, unless they are private. */
         FolderCover: {
             /** @description False if only the first files by path were read, at most 1,000. */
@@ -4474,6 +4709,11 @@ export interface components {
             /** @description The grant's subject. */
             subject: string;
         };
+        /** @description Instructions, in order. */
+        GrantSubmitInput: {
+            /** @description 1 to 256 instructions. */
+            instructions: components["schemas"]["Instruction"][];
+        };
         /** @description A grant that an extension has. */
         Granted: {
             /** @description The grant. */
@@ -4522,13 +4762,6 @@ export interface components {
             /** @description The name. */
             name: string;
         };
-        /** @description The reason why alarms do not work. */
-        Hindrance: {
-            /** @description The command that fixes it. */
-            command: string;
-            /** @description What is missing. */
-            reason: string;
-        };
         /**
          * @description How a member's history compares with that of the reporting member.
          * @enum {string}
@@ -4546,6 +4779,8 @@ export interface components {
             merged?: boolean;
             /** @description The minimum of each row. */
             min: (number | null)[];
+            /** @description With `paged`: the `from_us` of the next page, if the period has more values. */
+            next_us?: number | null;
             /** @description `NODE/PLUGIN/NAME`. */
             series: string;
             /** @description Whether some of the values come from a simulated device. */
@@ -4980,6 +5215,18 @@ export interface components {
             trouble: string | null;
         };
         /** @description One call of one program. */
+        Instruction: {
+            /**
+             * @description The args, in base64, in the encoding that the program reads.
+             * @default
+             */
+            args_base64: string;
+            /** @description The method. */
+            method: string;
+            /** @description The program's id. */
+            program: string;
+        };
+        /** @description One call of one program. */
         InstructionInput: {
             /**
              * @description The args, in base64, in the encoding that the program reads.
@@ -5022,14 +5269,62 @@ export interface components {
             /** @description Number of further writes that are not listed. */
             writes_dropped?: number;
         };
+        /** @description Instructions, in order. */
+        InstructionSubmitInput: {
+            /** @description 1 to 256 instructions. */
+            instructions: components["schemas"]["InstructionInput"][];
+        };
+        /** @description An open invitation. */
+        Invitation: {
+            /** @description When it expires, in microseconds since the Unix epoch. */
+            expires_us: number;
+            /** @description Index of the last log entry. Absent if nothing was written. */
+            index?: number | null;
+            /** @description Its public key, for action:member.uninvite.v1. */
+            invite: string;
+            /** @description What else the user should know. */
+            notes?: string[];
+            /** @description The secret for `althing join`. It is not stored on any node. */
+            token: string;
+            /** @description With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails. */
+            unsigned?: components["schemas"]["GrantSubmitInput"][];
+        };
+        /** @description A machine to invite. */
+        InvitationInput: {
+            /**
+             * @description Whether commands on the new machine may do everything.
+             * @default false
+             */
+            owner?: boolean;
+            /**
+             * @description The machine's role in the realm.
+             * @default standby
+             */
+            role?: components["schemas"]["InvitationRoleInput"];
+            /**
+             * @description Return the instructions for the client to sign. This requires sys/members.
+             * @default false
+             */
+            sign?: boolean;
+            /** @description How long the token is valid. Default: an hour. */
+            ttl_seconds?: number | null;
+        };
+        /**
+         * @description The role of a member.
+         * @enum {string}
+         */
+        InvitationRoleInput: "voter" | "standby" | "learner";
         /** @description An invitation. */
         InviteInput: {
             /** @description When the invitation expires, in microseconds since the Unix epoch. */
             expires_us: number;
             /** @description Public key generated for this invitation, in hexadecimal. The secret key appears only in the join token. */
             invite: string;
-            /** @description The machine's role in the realm. */
-            role: components["schemas"]["MemberRoleInput"];
+            /**
+             * @description The machine's role in the realm.
+             * @default standby
+             */
+            role?: components["schemas"]["InvitationRoleInput"];
         };
         /** @description An open invitation. */
         InviteShown: {
@@ -5041,11 +5336,22 @@ export interface components {
             index: number;
             /** @description The invitation's public key, in hexadecimal. Use it to revoke the invitation. */
             invite: string;
-            /** @description Role of the invited machine: `voter` or `learner`. */
+            /** @description Role of the invited machine: `voter`, `standby` or `learner`. */
             role: string;
         };
         /** @description A request for a token that is valid on every node. */
         IssueInput: {
+            /**
+             * @description Treat `guest` like any other role: the token gets that role's grants, never opens a private folder, and also sees
+             *     what is deleted during its lifetime.
+             * @default false
+             */
+            as_role?: boolean;
+            /**
+             * @description Further methods that the token may use, each like `sys/get|list`.
+             * @default []
+             */
+            grants?: string[];
             /** @description The caller's name. */
             name: string;
             /** @description A guest sees only these files and folders below `prefix`, up to 200. */
@@ -5058,9 +5364,29 @@ export interface components {
              * @description The token's role. A `guest` can read the current data under `prefix`, which the token's creator must be able to
              *     read.
              */
-            role: string;
+            role?: string | null;
+            /**
+             * @description Return the instructions for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
             /** @description The token expires after this time. */
             ttl_seconds?: number | null;
+        };
+        /** @description A new token that every node accepts. */
+        Issued: {
+            /** @description Index of the last log entry. Absent if nothing was written. */
+            index?: number | null;
+            /** @description The caller's public key, in hexadecimal. Use `key:KEY` as the subject of its grants. */
+            key: string;
+            /** @description The caller's name. */
+            name: string;
+            /** @description What else the user should know. */
+            notes?: string[];
+            /** @description The token. It is shown only once. */
+            token: string;
+            /** @description With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails. */
+            unsigned?: components["schemas"]["GrantSubmitInput"][];
         };
         /** @description A key with its value. */
         Item: {
@@ -5286,12 +5612,9 @@ export interface components {
             /** @description The workers, by name. */
             workers: components["schemas"]["ShownWorker"][];
         };
-        /** @description A schedule. */
+        /** @description A new schedule, or a change of a stored one. */
         JobsScheduleInput: {
-            /**
-             * @description The arguments, matching the job type's schema.
-             * @default {}
-             */
+            /** @description The arguments, matching the job type's schema. */
             arguments?: {
                 [key: string]: unknown;
             };
@@ -5303,44 +5626,33 @@ export interface components {
              */
             backoff_us?: number | null;
             /** @description Minute, hour, day, month and weekday, like `30 2 * * *`. */
-            cron: string;
+            cron?: string;
             /** @description Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch. */
             deadline_at_us?: number | null;
             /** @description Relative deadline, in microseconds after the job's earliest start time. */
             deadline_in_us?: number | null;
             /** @description Subfolder for output files within the first of `places`, like `2026/june`. */
             folder?: string | null;
-            /**
-             * @description Paths of the files that the job reads.
-             * @default []
-             */
+            /** @description Paths of the files that the job reads. */
             inputs?: string[];
-            /**
-             * @description Default: `one`.
-             * @default one
-             */
+            /** @description Default: `one`. */
             missed?: components["schemas"]["MissedInput"];
-            /** @description The schedule's name. Replaces any schedule with the same name. */
+            /** @description The schedule's name. */
             name: string;
-            /**
-             * @description Default: `skip`.
-             * @default skip
-             */
+            /** @description Default: `skip`. */
             overlap?: components["schemas"]["OverlapInput"];
-            /**
-             * @description Paths at or below which the job may write results. Output files go to the first one.
-             * @default []
-             */
+            /** @description Paths at or below which the job may write results. Output files go to the first one. */
             places?: string[];
             /** @description Higher numbers run first. Default: 0. */
             priority?: number | null;
-            /**
-             * @description Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
-             * @default []
-             */
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`. */
             requires?: string[];
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
             /** @description A job type from `query:jobs.types.v1`, or the path of a task package. */
-            type: string;
+            type?: string;
             /** @description The time zone as a POSIX TZ string, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`. */
             zone?: string | null;
             /** @description The time zone's name, like `Europe/Berlin`. For display only. */
@@ -5362,46 +5674,37 @@ export interface components {
             /** @description The secret for `althing join`. It is not stored on any node. */
             token: string;
         };
-        /** @description How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null. */
-        Keep: {
-            /**
-             * @description Days to keep the hourly mean, minimum and maximum.
-             * @default null
-             */
-            hour_days: number | null;
-            /**
-             * @description Days to keep the per-minute mean, minimum and maximum.
-             * @default 90
-             */
-            minute_days: number | null;
-            /**
-             * @description Days to keep raw values.
-             * @default 7
-             */
-            raw_days: number | null;
-        };
-        /** @description How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null. */
+        /** @description A change of the retention. */
         KeepInput: {
-            /**
-             * @description Days to keep the hourly mean, minimum and maximum.
-             * @default null
-             */
+            /** @description Days to keep the hourly mean, minimum and maximum. */
             hour_days?: number | null;
-            /**
-             * @description Days to keep the per-minute mean, minimum and maximum.
-             * @default 90
-             */
+            /** @description Days to keep the per-minute mean, minimum and maximum. */
             minute_days?: number | null;
-            /**
-             * @description Days to keep raw values.
-             * @default 7
-             */
+            /** @description Days to keep raw values. */
             raw_days?: number | null;
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
+            /**
+             * @description Return the transaction for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
         };
-        /** @description The result of changing the retention setting. */
+        /** @description The retention. */
         KeepOutput: {
-            /** @description Index of the log entry. */
-            index: number;
+            /** @description Days to keep the hourly mean, minimum and maximum. */
+            hour_days: number | null;
+            /** @description Days to keep the per-minute mean, minimum and maximum. */
+            minute_days: number | null;
+            /** @description Days to keep raw values. Null keeps them forever. */
+            raw_days: number | null;
+            /**
+             * @description Identifies these periods, for a later change.
+             * @default
+             */
+            revision: string;
         };
         /** @description The chunks of one capsule on one member. */
         Keeper: {
@@ -5536,13 +5839,13 @@ export interface components {
             index: number;
             /** @description Whether the backup is encrypted to the recovery key. */
             is_encrypted: boolean;
-            /** @description Whether it shares a disk with that member's data, and would be lost with it. Omitted by older nodes. */
+            /** @description Whether it shares a disk with that member's data, and would be lost with it. */
             is_on_data_disk?: boolean;
             /** @description Whether this was a scheduled backup. */
             is_scheduled: boolean;
             /** @description The id of the member that took the backup. */
             member: number;
-            /** @description The public recovery key that the backup is encrypted to. Omitted by older nodes. */
+            /** @description The public recovery key that the backup is encrypted to. */
             recipient?: string | null;
             /** @description Start time, in microseconds since the Unix epoch. */
             time_us: number;
@@ -5757,15 +6060,9 @@ export interface components {
              *     means that the token has no permissions.
              */
             ends_us: number | null;
-            /**
-             * @description Whether this is a realm-wide token that is no longer valid.
-             * @default false
-             */
+            /** @description Whether this is a realm-wide token that is no longer valid. */
             has_ended: boolean;
-            /**
-             * @description Whether every node of the realm accepts the token. Otherwise only this one does.
-             * @default false
-             */
+            /** @description Whether every node of the realm accepts the token. Otherwise only this one does. */
             is_everywhere: boolean;
             /** @description Its public key, in hexadecimal. */
             key: string;
@@ -5784,10 +6081,17 @@ export interface components {
             name: string;
             /** @description The paths of the files in the realm. */
             paths: string[];
-            /** @description The host that the model is downloaded from by default. Older nodes omit it. */
-            site?: string | null;
+            /** @description The host that the model is downloaded from by default. */
+            site: string;
             /** @description The total size of the model's files, in bytes. */
             size: number;
+        };
+        /** @description The part in which two values differ. It is empty if they are equal. */
+        LogDifference: {
+            /** @description Its length. */
+            bytes: number;
+            /** @description How many equal bytes precede it. */
+            offset: number;
         };
         /** @description An entry to explain. */
         LogExplainInput: {
@@ -5828,10 +6132,7 @@ export interface components {
             entries: components["schemas"]["ShownEntry"][];
             /** @description The oldest retained log index. */
             first_kept: number;
-            /**
-             * @description The first entry that was examined. To continue backwards, pass it as `before`.
-             * @default 0
-             */
+            /** @description The first entry that was examined. To continue backwards, pass it as `before`. */
             from: number;
             /** @description The last applied log index. */
             last: number;
@@ -5929,6 +6230,8 @@ export interface components {
             path: string;
             /** @description The text of `trouble` without that command. */
             reason?: string | null;
+            /** @description Identifies the settings of a followed account, for the `revision` of a change. */
+            revision?: string | null;
             /** @description When this state began, in microseconds since the Unix epoch. */
             since_us?: number | null;
             /**
@@ -5946,21 +6249,54 @@ export interface components {
             /** @description The accounts, sorted by name. */
             accounts: components["schemas"]["MailAccount"][];
         };
-        /** @description A mailbox to fetch continuously. `role:node` needs `sys/get` and `sys/put` at the path. */
+        /**
+         * @description A mailbox to fetch continuously, or a change of a connected one. `role:node` needs `sys/get` and `sys/put` at the
+         *     path.
+         */
         MailConnectInput: {
             /** @description A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. */
             account: string;
-            /** @description If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300. */
+            /** @description If the connected node dies, another takes over after at most this many seconds: 3 to 3600. A new account has 300. */
             lease_s?: number | null;
-            /** @description Seconds between two polls of all folders, which also test the connection: 1 to 1500. Default: 60. */
+            /** @description Seconds between two polls of all folders, which also test the connection: 1 to 1500. A new account has 60. */
             poll_s?: number | null;
+            /**
+             * @description Start afresh. Otherwise, omitted fields keep their values.
+             * @default false
+             */
+            replace?: boolean;
+            /** @description Refuse the change unless the account still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
             /**
              * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description The mailbox, and the folder in which its messages are stored. */
-            source: components["schemas"]["MailSourceInput"];
+            /**
+             * @description The mailbox, and the folder in which its messages are stored. A new account needs `address` and `folders`, and
+             *     uses the credential with its own name by default.
+             * @default {}
+             */
+            source?: {
+                /** @description `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS. */
+                address?: string;
+                /** @description The CA certificates to trust, in PEM. Default: those of each machine. */
+                ca?: string | null;
+                /** @description The credential with the password, or with the OAuth grant. It must be stored for `address`. */
+                credential?: string;
+                /** @description The server folders to fetch, at least one. Only the first gets new-mail notifications. */
+                folders?: string[];
+                /** @description Mark the fetched messages as read. Otherwise, nothing changes in the mailbox. */
+                mark_read?: boolean;
+                /** @description The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`. */
+                path?: string;
+                /** @description Store the inbox, or mail that was private, although `path` is not. It lapses when `folders` or `path` change. */
+                shared?: boolean;
+                /** @description Skip messages that arrived before this day: `YYYY-MM-DD`. */
+                since?: string | null;
+                /** @description The connection counts as dead if the server does not respond for this many seconds: 1 to 300. */
+                timeout_s?: number;
+            };
         };
         /** @description The result of a fetch. */
         MailFetched: {
@@ -5982,10 +6318,8 @@ export interface components {
             /** @description The credential with the password, or with the OAuth grant. It must be stored for `address`. */
             credential: string;
             /**
-             * @description The server folders to fetch. Only the first gets new-mail notifications.
-             * @default [
-             *       "INBOX"
-             *     ]
+             * @description The server folders to fetch, at least one. Only the first gets new-mail notifications.
+             * @default []
              */
             folders?: string[];
             /**
@@ -5998,6 +6332,8 @@ export interface components {
              * @default
              */
             path?: string;
+            /** @description Store the inbox, or mail that was private, although `path` is not. It lapses when `folders` or `path` change. */
+            shared?: boolean;
             /** @description Skip messages that arrived before this day: `YYYY-MM-DD`. */
             since?: string | null;
             /**
@@ -6161,6 +6497,8 @@ export interface components {
         MemberNow: {
             /** @description Number of entries by which the member lags the leader. */
             behind?: number | null;
+            /** @description The rate from the reporting member to this one. Absent unless it has limited a transfer in the last minutes. */
+            bytes_per_second?: number | null;
             /** @description Clock offset from the reporting member, in microseconds. Positive if ahead. */
             clock_us?: number | null;
             /** @description Details of the fork, if the member's history has diverged. */
@@ -6177,8 +6515,10 @@ export interface components {
             is: string;
             /** @description Members that missed this member's last five polls. */
             misses?: number[];
-            /** @description Members that respond to this member's polls. Each member polls the voters. Absent on older releases. */
+            /** @description Members that respond to this member's polls. Each member polls the voters. */
             reaches?: number[] | null;
+            /** @description The round trip between the reporting member and this one, in milliseconds. */
+            round_trip_ms?: number | null;
             /** @description Highest semantics version that the member supports. */
             semantics?: number | null;
             /** @description How long the member has been unresponsive, in milliseconds. Absent while it is responding. */
@@ -6187,7 +6527,10 @@ export interface components {
             stalled_ms?: number | null;
             /** @description The member's reported reason for being unable to lead. */
             unfit?: string | null;
-            /** @description The machine-readable reason: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`. */
+            /**
+             * @description The machine-readable reason: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling`, `slow-link`
+             *     or `other`.
+             */
             unfit_cause?: string | null;
             /** @description The member's binary version. */
             version?: string | null;
@@ -6199,17 +6542,24 @@ export interface components {
             /** @description The member id, as listed by query:member.list.v1. */
             id: number;
             /**
+             * @description Let the machine's keys keep their grants. Only for an owner.
+             * @default false
+             */
+            keep_grants?: boolean;
+            /**
              * @description Remove the member immediately, even if it may have the only good copy of some files. Also requires
              *     sys/member_set.
              * @default false
              */
             lose_files?: boolean;
         };
-        /**
-         * @description The role of a member.
-         * @enum {string}
-         */
-        MemberRoleInput: "voter" | "learner";
+        /** @description A removal. */
+        MemberRemoved: {
+            /** @description Index of the log entry. */
+            index: number;
+            /** @description What the caller has taken over from the machine, and what became of its grants, one fact in each line. */
+            note?: string | null;
+        };
         /** @description The semantics version that a member supports. */
         MemberSemantics: {
             /** @description Whether the member answered within 3 seconds. */
@@ -6239,7 +6589,7 @@ export interface components {
             /** @description Leader priority. The eligible voter with the highest priority becomes leader. */
             priority?: number | null;
             /** @description Whether the member votes. */
-            role?: components["schemas"]["MemberRoleInput"] | null;
+            role?: components["schemas"]["InvitationRoleInput"] | null;
         };
         /** @description A member's configuration and current status. */
         MemberShown: {
@@ -6261,7 +6611,7 @@ export interface components {
             priority: number;
             /** @description Index of the entry that removed the member. */
             removed?: number | null;
-            /** @description `voter` or `learner`. */
+            /** @description `voter`, `standby` or `learner`. */
             role: string;
         };
         /** @description A message for an actor. */
@@ -6346,6 +6696,23 @@ export interface components {
             /** @description The new path. */
             to: string;
         };
+        /** @description A key and its successor. */
+        MoveRightsInput: {
+            /**
+             * @description The public keys whose secrets you have. Unless the realm has a recovery key, one of them must still be able to grant.
+             * @default []
+             */
+            held?: string[];
+            /** @description The public key that is to lose its rights, in hexadecimal. */
+            key: string;
+            /**
+             * @description Return the instructions for the client to sign. Then repeat the call until it returns none.
+             * @default false
+             */
+            sign?: boolean;
+            /** @description The public key that is to get them. */
+            to: string;
+        };
         /** @description A file or a folder, and its new path. */
         MoveRouteInput: {
             /** @description A file, or a folder with a trailing slash. */
@@ -6368,7 +6735,7 @@ export interface components {
             /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
         };
-        /** @description A topic to record as a series. */
+        /** @description A new input, or a change of a stored one. */
         MqttAddInput: {
             /** @description Up to four other messages that carry the same value. */
             also?: components["schemas"]["MqttSourceInput"][];
@@ -6390,17 +6757,18 @@ export interface components {
             name: string;
             /** @description Seconds after which the state resets to off, for sensors that only report "on". */
             off_delay_s?: number | null;
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
             /**
              * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
             /** @description One topic, without wildcards. */
-            topic: string;
-            /**
-             * @description The unit of the values.
-             * @default
-             */
+            topic?: string;
+            /** @description The unit of the values. */
             unit?: string;
         };
         /** @description A topic on which a device or its last will reports whether it is online. */
@@ -6495,10 +6863,10 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description The broker settings. */
+        /** @description A new broker, or a change of the stored one. */
         MqttSetInput: {
             /** @description `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS. */
-            address: string;
+            address?: string;
             /** @description The CA certificates to trust, in PEM. Default: those of each machine. */
             ca?: string | null;
             /** @description The credential with the user's password. It must be stored for `address`. */
@@ -6507,6 +6875,10 @@ export interface components {
             discovery?: string | null;
             /** @description If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90. */
             lease_s?: number | null;
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
             /**
              * @description Return the transaction for the client to sign.
              * @default false
@@ -6540,6 +6912,10 @@ export interface components {
         MqttStatus: {
             /** @description The settings, unless the state is `off` or they are damaged. */
             broker?: components["schemas"]["Broker"] | null;
+            /** @description The same for each input. */
+            input_revisions?: {
+                [key: string]: string;
+            };
             /** @description The topics recorded as series, keyed by `DEVICE/NAME`. */
             inputs: {
                 [key: string]: components["schemas"]["Input"];
@@ -6548,6 +6924,8 @@ export interface components {
             member?: number | null;
             /** @description The inputs whose last value used QoS 1. The broker queues their messages while no node is connected. */
             reliable?: string[];
+            /** @description Identifies this version of the settings, for a later change. */
+            revision?: string | null;
             /** @description When this state began, in microseconds since the Unix epoch. */
             since_us?: number | null;
             /** @description `off`, `connecting`, `connected` or `failing`. */
@@ -6568,7 +6946,7 @@ export interface components {
         };
         /** @description A key with one of its names. */
         Named: {
-            /** @description The kind of key owner: `token`, `member`, `extension`, `automation` or `founder`. */
+            /** @description The kind of key owner: `token`, `device`, `member`, `extension`, `automation` or `founder`. */
             is: string;
             /** @description The public key, in hexadecimal. */
             key: string;
@@ -6959,6 +7337,11 @@ export interface components {
             /** @description False resumes the automation, even if it was stopped for triggering itself. */
             paused: boolean;
         };
+        /** @description The people that the caller may see. */
+        PeopleList: {
+            /** @description The people, by id. */
+            people: components["schemas"]["PersonShown"][];
+        };
         /** @description A grant without its subject. */
         Permit: {
             /** @description The method, like `put`. Separate several with `|`. */
@@ -6982,6 +7365,79 @@ export interface components {
             prefix?: string;
             /** @description The program, like `sys`. */
             program: string;
+        };
+        /** @description A new person. */
+        PersonAdded: {
+            /** @description The id, which is derived from the name, and which nobody has had before. */
+            id: string;
+            /** @description The public key that holds the person's grants. */
+            key: string;
+            /** @description The private folder. Absent if the role may not change files. */
+            private_folder?: string | null;
+            /** @description The token of the first device. It is shown only once. */
+            token: string;
+        };
+        /** @description A device to add. */
+        PersonDeviceInput: {
+            /** @description A name for the device: up to 80 characters in any script. */
+            name: string;
+            /** @description The id, name or key of its person. Default: the caller. */
+            person?: string | null;
+        };
+        /** @description Who is to get a private folder. */
+        PersonHomeInput: {
+            /** @description The id, name or key of the person. Default: the caller. */
+            person?: string | null;
+        };
+        /** @description A person to add. */
+        PersonInput: {
+            /** @description Up to 80 characters in any script. No other person may have it. */
+            name: string;
+            /** @description A ready-made role, like `reader` or `owner`, or one of your own. Default: `household`. */
+            role?: string | null;
+            /** @description The person's access ends after this time. */
+            ttl_seconds?: number | null;
+        };
+        /** @description A person to remove. */
+        PersonRemoveInput: {
+            /** @description The id, name or key. */
+            person: string;
+            /**
+             * @description Whether the caller takes over what the person leaves behind. If false, private folders stay closed, and the rest
+             *     stops. Required if there is anything.
+             */
+            take_over?: boolean | null;
+        };
+        /** @description A person who was removed. */
+        PersonRemoved: {
+            /** @description The person's name. */
+            name: string;
+            /** @description What has become of each thing that the person left behind. */
+            notes: string[];
+        };
+        /** @description A person. */
+        PersonShown: {
+            /** @description The browsers and tokens that are signed in, the oldest first. `query:password.list.v1` has the passwords. */
+            devices: components["schemas"]["SignedInDevice"][];
+            /** @description The id, by which grants and apps know the person. */
+            id: string;
+            /** @description Whether the person may grant, and so manages everybody's devices. */
+            is_owner: boolean;
+            /** @description Whether this is the caller. */
+            is_you: boolean;
+            /** @description The public key that holds the person's grants, and that programs see as their caller. */
+            key: string;
+            /** @description The name, in any script. */
+            name: string;
+            /** @description The private folders for which the person has a grant of their own. */
+            private_folders: string[];
+        };
+        /** @description A device to sign out. */
+        PersonSignOutInput: {
+            /** @description Its name, or at least the first 8 digits of its key. */
+            device: string;
+            /** @description The id, name or key of its person. Default: the caller. */
+            person?: string | null;
         };
         /** @description A part of the photos that the caller may list. Folders of papers and receipts belong to neither. */
         PhotoCollectionInput: "household" | "personal";
@@ -7128,38 +7584,6 @@ export interface components {
             /** @description The path of a capsule or a folder. It need not exist. */
             path: string;
         };
-        /** @description How files are stored, and which programs change them. */
-        PolicyInput: {
-            /**
-             * @description How stored chunks are compressed.
-             * @default zstd
-             */
-            compression?: components["schemas"]["CompressionInput"];
-            /**
-             * @description Whether equal chunks are stored once.
-             * @default true
-             */
-            dedupe?: boolean;
-            /**
-             * @description How stored chunks are encrypted.
-             * @default aes-256-gcm
-             */
-            encryption?: components["schemas"]["EncryptionInput"];
-            /** @description The program that decides where files are stored. Without one, up to 3 nodes have copies. */
-            placement?: components["schemas"]["PolicyPlacementInput"] | null;
-            /**
-             * @description Whether each transform needs the signature of a trusted publisher.
-             * @default false
-             */
-            require_signature?: boolean;
-            /**
-             * @description The transforms to apply, in order. Each receives the previous one's output.
-             * @default []
-             */
-            transform?: components["schemas"]["TransformInput"][];
-            /** @description How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`. */
-            trash?: string | null;
-        };
         /** @description A placement program and its arguments. May be written as just the name if there are none. */
         PolicyPlacement: {
             /**
@@ -7196,14 +7620,36 @@ export interface components {
         };
         /** @description A policy for a prefix. */
         PolicySetInput: {
-            /** @description The policy. */
-            policy: components["schemas"]["PolicyInput"];
+            /** @description The fields to change. A field that no change has named follows the policy above. */
+            policy: {
+                /** @description How stored chunks are compressed. */
+                compression?: components["schemas"]["CompressionInput"];
+                /** @description Whether equal chunks are stored once. */
+                dedupe?: boolean;
+                /** @description How stored chunks are encrypted. */
+                encryption?: components["schemas"]["EncryptionInput"];
+                /** @description The program that decides where files are stored. Without one, up to 3 nodes have copies. */
+                placement?: components["schemas"]["PolicyPlacementInput"] | null;
+                /** @description Whether each transform needs the signature of a trusted publisher. */
+                require_signature?: boolean;
+                /** @description The transforms to apply, in order. Each receives the previous one's output. */
+                transform?: components["schemas"]["TransformInput"][];
+                /** @description How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`. */
+                trash?: string | null;
+            };
             /**
              * @description The policy applies to this path and everything below it, unless a longer prefix has a policy. A final `/*` means
              *     the
              *     folder; any other star needs a backslash before it.
              */
             prefix: string;
+            /**
+             * @description Start afresh, so that all omitted fields follow the policy above.
+             * @default false
+             */
+            replace?: boolean;
+            /** @description Refuse the change unless the policy at the prefix still has this revision, as `query:policy.get.v1` gives it. */
+            revision?: string | null;
             /** @description A test reads at most this many capsules. Default and maximum: 10. */
             samples_max?: number | null;
             /**
@@ -7218,6 +7664,27 @@ export interface components {
             uploads?: {
                 [key: string]: string;
             };
+        };
+        /** @description The policy that applies to a path. */
+        PolicyShown: {
+            /** @description The fields that the policy does not name. They follow the nearest policy above, or else the defaults. */
+            inherits?: string[];
+            /** @description The policy, with each transform pinned to its module's SHA-256 at the time it was set. */
+            policy: components["schemas"]["Policy"];
+            /**
+             * @description The policy applies to this path and everything below it. Empty for the defaults, which apply where no policy is
+             *     set.
+             */
+            prefix: string;
+            /** @description Public keys of the publishers that signed the policy's modules. */
+            publishers: string[];
+            /**
+             * @description Identifies this version of the policy, for a later change.
+             * @default
+             */
+            revision: string;
+            /** @description Whether the `on-read` transforms can run on just the requested range of the original. */
+            seekable: boolean;
         };
         /** @description A worker's request for work. */
         PollInput: {
@@ -7279,8 +7746,82 @@ export interface components {
             key: string;
             /** @description The input text, echoed back. */
             text: string;
-            /** @description The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out. */
-            version?: string | null;
+            /** @description The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. */
+            version: string;
+        };
+        /** @description A folder and its new holders. */
+        PrivateAddInput: {
+            /** @description Each is `key:HEX` or `role:NAME`. A holder may read and change all files, also in the trash. */
+            holders: string[];
+            /** @description The folder. */
+            path: string;
+            /**
+             * @description Return the instructions for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /** @description The outcome of a change of rights. */
+        PrivateChanged: {
+            /** @description Index of the last log entry. Absent if nothing was written. */
+            index?: number | null;
+            /** @description What else the user should know. */
+            notes?: string[];
+            /** @description With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails. */
+            unsigned?: components["schemas"]["GrantSubmitInput"][];
+        };
+        /** @description A person's private folder. */
+        PrivateFolder: {
+            /** @description Its path. */
+            path: string;
+        };
+        /** @description Grants that are about to be revoked. */
+        PrivateKeepInput: {
+            /** @description Their ids. */
+            grants: number[];
+            /**
+             * @description Return the instructions for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /** @description The private folders. */
+        PrivateList: {
+            /** @description The folders, by path. */
+            folders: components["schemas"]["PrivateShown"][];
+        };
+        /** @description A private folder. */
+        PrivateOpenInput: {
+            /** @description The folder. */
+            path: string;
+            /**
+             * @description Return the instructions for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /** @description A folder and one of its holders. */
+        PrivateRemoveInput: {
+            /** @description `key:HEX` or `role:NAME`. */
+            holder: string;
+            /** @description The folder. */
+            path: string;
+            /**
+             * @description Return the instructions for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /** @description A path that exclusive grants reserve. */
+        PrivateShown: {
+            /** @description What is reserved there, each like `sys/get|list`. */
+            closed: string[];
+            /** @description The subjects of the grants for this path. */
+            holders: string[];
+            /** @description When the last exclusive grant expires, in microseconds since the Unix epoch. Null: never. */
+            opens_us: number | null;
+            /** @description The path. */
+            path: string;
         };
         /** @description The result of proceeding without the members that are off. */
         Proceeded: {
@@ -7774,6 +8315,8 @@ export interface components {
         QueryMqttShowV1Output: components["schemas"]["MqttStatus"];
         QueryNameListV1Input: components["schemas"]["NothingInput"];
         QueryNameListV1Output: components["schemas"]["Names"];
+        QueryNodeEntranceV1Input: components["schemas"]["NothingInput"];
+        QueryNodeEntranceV1Output: components["schemas"]["Entrance"];
         QueryNodePingV1Input: components["schemas"]["PingInput"];
         QueryNodePingV1Output: components["schemas"]["Pong"];
         QueryOperationListV1Input: components["schemas"]["NothingInput"];
@@ -7782,12 +8325,18 @@ export interface components {
         QueryPackageStatusV1Output: components["schemas"]["Installations"];
         QueryPasswordListV1Input: components["schemas"]["NothingInput"];
         QueryPasswordListV1Output: components["schemas"]["PasswordList"];
+        QueryPersonEstateV1Input: components["schemas"]["WhoInput"];
+        QueryPersonEstateV1Output: components["schemas"]["Estate"];
+        QueryPersonListV1Input: components["schemas"]["NothingInput"];
+        QueryPersonListV1Output: components["schemas"]["PeopleList"];
         QueryPlacementTestV1Input: components["schemas"]["TestInput"];
         QueryPlacementTestV1Output: components["schemas"]["Forecasts"];
         QueryPolicyGetV1Input: components["schemas"]["PolicyGetInput"];
-        QueryPolicyGetV1Output: components["schemas"]["Rule"];
+        QueryPolicyGetV1Output: components["schemas"]["PolicyShown"];
         QueryPolicyListV1Input: components["schemas"]["NothingInput"];
         QueryPolicyListV1Output: components["schemas"]["Policies"];
+        QueryPrivateListV1Input: components["schemas"]["NothingInput"];
+        QueryPrivateListV1Output: components["schemas"]["PrivateList"];
         QueryProgramDescribeV1Input: components["schemas"]["DescribeInput"];
         QueryProgramDescribeV1Output: components["schemas"]["ProgramDescription"];
         QueryProgramKeysV1Input: components["schemas"]["ProgramKeysInput"];
@@ -7803,7 +8352,7 @@ export interface components {
         QueryReadingsHistoryV1Input: components["schemas"]["ReadingsHistoryInput"];
         QueryReadingsHistoryV1Output: components["schemas"]["HistoryOutput"];
         QueryReadingsKeepV1Input: components["schemas"]["NothingInput"];
-        QueryReadingsKeepV1Output: components["schemas"]["Keep"];
+        QueryReadingsKeepV1Output: components["schemas"]["KeepOutput"];
         QueryReadingsListV1Input: components["schemas"]["ReadingsListInput"];
         QueryReadingsListV1Output: components["schemas"]["Readings"];
         QueryRealmStatusV1Input: components["schemas"]["NothingInput"];
@@ -7962,6 +8511,8 @@ export interface components {
         ReadingsHistoryInput: {
             /** @description The start, in microseconds since the Unix epoch. Default: one day before the end. */
             from_us?: number | null;
+            /** @description Return the first `points` values as they are stored, instead of merging the whole period into that many. */
+            paged?: boolean;
             /** @description The maximum number of values, up to 5,000, not counting those that mark a gap. Default: 600. */
             points?: number | null;
             /** @description `NODE/PLUGIN/NAME`. */
@@ -8003,6 +8554,18 @@ export interface components {
             read_to: number;
             /** @description Index up to which a majority of voters has signed the observer's hash chains. */
             vouched_to: number;
+        };
+        /** @description A recovery key that is not valid yet. */
+        RecoveryDraft: {
+            /** @description The public key for action:recovery.adopt.v1. */
+            key: string;
+            /** @description The 24 words to write down. No node stores them. */
+            words: string[];
+        };
+        /** @description The key whose words are written down. */
+        RecoveryInput: {
+            /** @description The public key, in hexadecimal. */
+            key: string;
         };
         /** @description The answer to a request that failed. */
         Refusal: {
@@ -8062,7 +8625,7 @@ export interface components {
             /** @description Hash chain over the history. Present if the replay matched up to the newest step. */
             chain?: string | null;
             /** @description The first difference from the history. */
-            first_difference?: components["schemas"]["Difference"] | null;
+            first_difference?: components["schemas"]["ActorDifference"] | null;
             /** @description The log index at which the read was served. */
             index: number;
             /** @description The last replayed step that matched. */
@@ -8106,7 +8669,7 @@ export interface components {
              * @default 0
              */
             degraded: number;
-            /** @description The size of the disk, in bytes. Absent if the system does not report it, or the node is older. */
+            /** @description The size of the disk, in bytes. Absent if the system does not report it. */
             disk_bytes?: number | null;
             /** @description Free space on the disk, in bytes. Null if the system does not report it. */
             free_bytes: number | null;
@@ -8252,6 +8815,15 @@ export interface components {
              */
             max_memory_pages?: number;
         };
+        /** @description The tokens, links and webhooks that a restored or recovered realm accepts. */
+        RestoredAccess: {
+            /** @description Whether any app has a webhook. */
+            has_webhooks: boolean;
+            /** @description The number of shared links. Their terms are sealed, so this includes some that have ended. */
+            links: number;
+            /** @description The names of the realm's tokens. */
+            people: string[];
+        };
         /** @description A dead letter. */
         RetryInput: {
             /** @description The id of the actor that should have received it. */
@@ -8264,10 +8836,56 @@ export interface components {
             /** @description The grant id, as listed by query:grant.list.v1. */
             id: number;
         };
-        /** @description A token that was revoked. */
-        Revoked: {
+        /** @description A key that is to lose its rights. */
+        RevokeRightsInput: {
+            /**
+             * @description The public keys whose secrets you have. Unless the realm has a recovery key, one of them must still be able to grant.
+             * @default []
+             */
+            held?: string[];
+            /** @description The public key, in hexadecimal. */
+            key: string;
+            /**
+             * @description Return the instructions for the client to sign. Then repeat the call until it returns none.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /** @description A token to revoke. */
+        RevokeTokenInput: {
             /** @description The caller's name. */
             name: string;
+            /**
+             * @description Return the instructions for the client to sign. This requires sys/grants.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /** @description A token that was revoked. */
+        Revoked: {
+            /** @description Index of the last log entry. Absent if nothing was written. */
+            index?: number | null;
+            /** @description The caller's name. */
+            name: string;
+            /** @description What else the user should know. */
+            notes?: string[];
+            /** @description With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails. */
+            unsigned?: components["schemas"]["GrantSubmitInput"][];
+        };
+        /** @description What a key has lost. */
+        RightsRemoved: {
+            /** @description The ids of its grants. */
+            grants: number[];
+            /** @description Index of the last log entry. Absent if nothing was written. */
+            index?: number | null;
+            /** @description What else the user should know. */
+            notes?: string[];
+            /** @description The programs of which it was the owner or a publisher. */
+            programs: string[];
+            /** @description Its roles. */
+            roles: string[];
+            /** @description With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails. */
+            unsigned?: components["schemas"]["GrantSubmitInput"][];
         };
         /** @description A key's membership in a role. */
         RoleInput: {
@@ -8298,6 +8916,8 @@ export interface components {
         };
         /** @description A policy and the path prefix that it applies to. */
         Rule: {
+            /** @description The fields that the policy does not name. They follow the nearest policy above, or else the defaults. */
+            inherits?: string[];
             /** @description The policy, with each transform pinned to its module's SHA-256 at the time it was set. */
             policy: components["schemas"]["Policy"];
             /**
@@ -8309,6 +8929,57 @@ export interface components {
             publishers: string[];
             /** @description Whether the `on-read` transforms can run on just the requested range of the original. */
             seekable: boolean;
+        };
+        /** @description A new rule, or a change of a stored one. Within `when` too, omitted fields keep their values. */
+        RuleEditInput: {
+            /** @description Whether all trigger series must be beyond the limit. By default, one is enough. */
+            all?: boolean;
+            /** @description More conditions. All must hold. */
+            also_if?: components["schemas"]["ProvisoInput"][];
+            /** @description More actions for switching off. */
+            also_off?: components["schemas"]["ActionInput"][];
+            /** @description Additional actions for switching on. All actions run concurrently. */
+            also_on?: components["schemas"]["ActionInput"][];
+            /**
+             * @description Additional series to compare with the limit in `when`. A `*` in any trigger series stands for all that match,
+             *     now or later.
+             */
+            also_series?: string[];
+            /** @description Trigger only when the value crosses the limit, so that setting the rule does not fire it. */
+            crossing?: boolean;
+            /** @description The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days. */
+            days?: components["schemas"]["WeekdayInput"][];
+            /** @description The trigger must hold for this long before the automation switches on. */
+            for_seconds?: number;
+            /** @description The minimum time between two actions. */
+            gap_seconds?: number;
+            /** @description 1 to 64 characters from `a-z 0-9 - _`. */
+            name: string;
+            /** @description Runs when the automation switches off. */
+            off?: components["schemas"]["ActionInput"] | null;
+            /** @description Runs when the automation switches on. */
+            on?: components["schemas"]["ActionInput"];
+            /** @description Outside this daily window, the automation is off. */
+            only_between?: components["schemas"]["WindowInput"] | null;
+            /** @description A condition that must hold for the automation to be on. */
+            only_if?: components["schemas"]["ProvisoInput"] | null;
+            /** @description The location for sunrise and sunset times. Default: copied from another rule. */
+            place?: components["schemas"]["AutomationPlaceInput"] | null;
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
+            /**
+             * @description What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
+             *     notice, otherwise `keep`. A device with a safe state enters it regardless.
+             */
+            silent?: components["schemas"]["SilentInput"] | null;
+            /** @description The automation stays on for this long after its trigger or a condition has ended. */
+            stay_seconds?: number | null;
+            /** @description The trigger. */
+            when?: components["schemas"]["WhenInput"];
+            /** @description The time zone of the rule, like `Europe/Berlin`. Default: UTC. */
+            zone?: string | null;
         };
         /** @description The owner, role and publishers of a program. */
         RulesInput: {
@@ -8385,6 +9056,19 @@ export interface components {
          * @enum {string}
          */
         SafeStateInput: "on" | "off" | "none";
+        /** @description What is left of the replaced states. */
+        Salvaged: {
+            /** @description The number of their files and keys that the realm lacks. At 0, the reminder has ended. */
+            missing: number;
+        };
+        /** @description What to do with the replaced states. */
+        SalvagedInput: {
+            /**
+             * @description Give up the files that the realm lacks. The next gc deletes them.
+             * @default false
+             */
+            discard?: boolean;
+        };
         /** @description A read of one capsule, now and under the new policy. */
         Sample: {
             /** @description Bytes that a read would return. Null if the read would fail. */
@@ -8416,6 +9100,75 @@ export interface components {
             realm: string;
             /** @description Hash of the state. A restore recomputes it. */
             state_hash: string;
+        };
+        /** @description The settings of the schedule, as this node sees them. */
+        ScheduleShown: {
+            /**
+             * @description The time of day, like `03:00`. If it is empty, the interval counts from the last backup.
+             * @default
+             */
+            at: string;
+            /**
+             * @description Whether the backups hold the contents of files.
+             * @default true
+             */
+            capsules: boolean;
+            /**
+             * @description The server of the bucket, like `https://s3.example.org`.
+             * @default
+             */
+            endpoint: string;
+            /**
+             * @description The time from one backup to the next, like `24h`.
+             * @default 24h
+             */
+            interval: string;
+            /** @description Whether this node can write to the place, so that action:backup.take.v1 needs no other. */
+            is_reached_here: boolean;
+            /**
+             * @description For how many days to keep each day's last backup.
+             * @default 7
+             */
+            keep_daily: number;
+            /**
+             * @description How many of the newest backups to keep.
+             * @default 3
+             */
+            keep_last: number;
+            /**
+             * @description For how many weeks to keep each week's last backup.
+             * @default 8
+             */
+            keep_weekly: number;
+            /**
+             * @description The id of the member that takes the backups. At first, the one that was asked.
+             * @default 0
+             */
+            member: number;
+            /** @description When the next backup is due, in microseconds since the Unix epoch. Absent if that is now. */
+            next_us?: number | null;
+            /**
+             * @description The region of the bucket.
+             * @default us-east-1
+             */
+            region: string;
+            /** @description Identifies them for action:backup.schedule.v1. */
+            revision: string;
+            /**
+             * @description A folder on the machine `member`, or `s3://BUCKET/FOLDER`.
+             * @default
+             */
+            to: string;
+            /**
+             * @description Whether to back up in the clear while the realm has no recovery key.
+             * @default false
+             */
+            unencrypted: boolean;
+            /**
+             * @description The time zone of `at`. Empty for that of the machine.
+             * @default
+             */
+            zone: string;
         };
         Schema: Record<string, never> | boolean;
         /** @description Redundancy scheme: replication or erasure coding. */
@@ -8477,6 +9230,11 @@ export interface components {
             /** @description The timer's name. Replaces any of the actor's timers with the same name. */
             timer: string;
         };
+        /**
+         * @description The state of a sensor that is on or off.
+         * @enum {string}
+         */
+        SensorStateInput: "on" | "off";
         /** @description A command queued for delivery. */
         Sent: {
             /** @description The command's id, which is its log index. Pass it to `query:command.show.v1` for the result. */
@@ -8640,10 +9398,7 @@ export interface components {
             session?: number | null;
             /** @description The author's signature, in hexadecimal. */
             signature?: string | null;
-            /**
-             * @description A short description without the author, such as `put /notes/first`.
-             * @default
-             */
+            /** @description A short description without the author, such as `put /notes/first`. */
             summary: string;
             /** @description The term in which the entry was proposed. */
             term: number;
@@ -8934,6 +9689,11 @@ export interface components {
              * @default []
              */
             requires: string[];
+            /**
+             * @description Identifies these settings, for the `revision` of a change.
+             * @default
+             */
+            revision: string;
             /** @description Why the last firing did not create a job. */
             skipped: string | null;
             /** @description A job type from `query:jobs.types.v1`, or the path of a task package. */
@@ -9121,6 +9881,17 @@ export interface components {
             /** @description The sidecars, by writer and name. */
             sidecars: components["schemas"]["Sidecar"][];
         };
+        /** @description A browser or a token with all the rights of its person. */
+        SignedInDevice: {
+            /** @description When it was added, in microseconds since the Unix epoch. Absent for the token with which the person was added. */
+            added_us?: number | null;
+            /** @description Whether this request has come from it. */
+            is_this: boolean;
+            /** @description Its public key. */
+            key: string;
+            /** @description Its name. */
+            name: string;
+        };
         /** @description What an automation does while its sensor sends no data. */
         Silent: "keep" | "on" | "off";
         /** @description What an automation does while its sensor sends no data. */
@@ -9222,15 +9993,11 @@ export interface components {
         Status: {
             /** @description The actors of the realm. Null if this node can no longer read its state. */
             actors: components["schemas"]["Actors"] | null;
-            /**
-             * @description How far the log's clock is ahead of this machine's clock, in microseconds. 0 if it is not.
-             * @default 0
-             */
+            /** @description How far the log's clock is ahead of this machine's clock, in microseconds. 0 if it is not. */
             clock_ahead_us: number;
             /**
              * @description The log's clock now, in microseconds since the Unix epoch. Timers, grants and invitations follow
              *     it.
-             * @default 0
              */
             clock_us: number;
             /** @description Free space of the file system, in bytes. */
@@ -9300,31 +10067,30 @@ export interface components {
         } | {
             get: components["schemas"]["CapsuleKeyInput"];
         };
-        /** @description A secret and the addresses that it may be sent to. */
+        /**
+         * @description A new credential, or a change of a stored one.
+         *
+         *     A new secret keeps the stored settings. Together with other settings it is another credential, and needs `replace`.
+         */
         StoreInput: {
-            /**
-             * @description Treat the secret as an API key, sent as `Authorization: Bearer KEY`.
-             * @default false
-             */
+            /** @description Treat the secret as an API key, sent as `Authorization: Bearer KEY`. */
             api_key?: boolean;
             /** @description The webhook's payload format. By default, the full notice is sent as JSON. */
             format?: components["schemas"]["WebhookFormatInput"] | null;
             /** @description Treat the secret as an API key, sent verbatim in this header. */
             header?: string | null;
-            /**
-             * @description The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`.
-             *     Replaces any credential with this name.
-             */
+            /** @description The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`. */
             name: string;
             /** @description An additional entry for `receivers`. */
             receiver?: string | null;
-            /**
-             * @description The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
-             * @default []
-             */
+            /** @description The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`. */
             receivers?: string[];
-            /** @description A password or API key if receivers are given, otherwise a webhook URL. */
-            secret: string;
+            /** @description Start afresh. Otherwise, omitted fields keep their values. */
+            replace?: boolean;
+            /** @description Refuse the change unless the setting still has this revision. Empty if it must not exist yet. */
+            revision?: string | null;
+            /** @description A password or API key if receivers are given, otherwise a webhook URL. Default: the stored one. */
+            secret?: string | null;
             /**
              * @description Return the transaction for the client to sign.
              * @default false
@@ -9339,11 +10105,6 @@ export interface components {
             data: number;
             /** @description Number of parity shards. This many nodes can fail without data loss. */
             parity: number;
-        };
-        /** @description Instructions, in order. */
-        SubmitInput: {
-            /** @description 1 to 256 instructions. */
-            instructions: components["schemas"]["InstructionInput"][];
         };
         /** @description The outcomes of submitted instructions. */
         SubmitOutput: {
@@ -9410,8 +10171,13 @@ export interface components {
         };
         /** @description A switch, with its desired state and the reason for it. */
         SwitchedDevice: {
-            /** @description A sentence describing what happens when the override expires. */
+            /** @description Says what happens when the override expires, and what ends it earlier. */
             afterwards: string | null;
+            /**
+             * @description Whether the manual override lasts until a person says otherwise.
+             * @default false
+             */
+            by_hand_for_ever: boolean;
             /** @description How long a manual override lasts, if the node controls the device. */
             by_hand_seconds: number | null;
             /** @description When the manual override expires, if any, in milliseconds since the Unix epoch. */
@@ -9424,6 +10190,11 @@ export interface components {
             extensions?: components["schemas"]["DeviceExtension"][];
             /** @description Recent events, oldest first. Empty in list responses. */
             history: components["schemas"]["AutomationEvent"][];
+            /**
+             * @description Whether the role `household` may switch it.
+             * @default false
+             */
+            household: boolean;
             /** @description `DEVICE/NAME`. */
             name: string;
             /** @description The current fault and how to fix it. */
@@ -9473,10 +10244,12 @@ export interface components {
         };
         /** @description A background task of a node. */
         TaskStatus: {
+            /** @description When the task last panicked and was restarted, in microseconds since the Unix epoch. */
+            crashed_us?: number | null;
+            /** @description Since when every round of the task has failed. */
+            failing_since_us?: number | null;
             /** @description The feature that owns the task. */
             feature: string;
-            /** @description Whether the task panicked. It stays down until the node restarts. */
-            has_crashed: boolean;
             /** @description The most recent non-fatal error. */
             last_error?: components["schemas"]["TaskError"] | null;
             /** @description The task's name within its feature. */
@@ -9553,10 +10326,10 @@ export interface components {
             /** @description The caller's time zone, like `Europe/Berlin`. Determines the day for capture times known only in UTC. */
             time_zone?: string | null;
             /**
-             * @description The caller's UTC offset, used if `time_zone` is absent or unknown to the node.
-             * @default 0
+             * @description The caller's UTC offset, used if `time_zone` is absent or unknown to the node. Without it, an unknown zone is an
+             *     error.
              */
-            utc_offset_minutes?: number;
+            utc_offset_minutes?: number | null;
         };
         /** @description A page of a timeline. */
         TimelinePage: {
@@ -9855,10 +10628,7 @@ export interface components {
             before: components["schemas"]["Rule"];
             /** @description The number of capsules that the policy would apply to. */
             capsules: number;
-            /**
-             * @description Parts of the policy that have no effect.
-             * @default []
-             */
+            /** @description Parts of the policy that have no effect. */
             notes: string[];
             /** @description Sample reads of the first ten affected capsules. */
             samples: components["schemas"]["Sample"][];
@@ -9901,8 +10671,8 @@ export interface components {
         TryInput: {
             /** @description How many days to look back, 1 to 31. Default: 7. */
             days?: number | null;
-            /** @description The rule. Its actions are not run, and require no grant. */
-            rule: components["schemas"]["AutomationRuleInput"];
+            /** @description The rule, or changes to a stored one. Its actions are not run, and require no grant. */
+            rule: components["schemas"]["RuleEditInput"];
         };
         /** @description A file or folder whose name also exists in another Unicode form. */
         Twin: {
@@ -10035,6 +10805,15 @@ export interface components {
             /** @description The number of bytes received so far, or 0 for an unknown upload. */
             offset: number;
         };
+        /** @description An entry after a change. */
+        VdfsChanged: {
+            /** @description The UUID. */
+            id: string;
+            /** @description Index of the log entry that made the change. */
+            index: number;
+            /** @description The final path, which may have a numeric suffix added by `on_conflict`. */
+            path: string;
+        };
         /** @description A file or value in the tree, with its metadata. */
         VdfsEntry: {
             /** @description The media type of a capsule. Absent for plain bytes. */
@@ -10124,7 +10903,7 @@ export interface components {
             entry_chain: string;
             /** @description Where the verified part of the log starts. */
             from: components["schemas"]["VerifyRange"];
-            /** @description The other members that could not be compared: they are offline, catching up, or of an older release. */
+            /** @description The other members that could not be compared: they are offline or catching up. */
             not_compared?: number[];
             /** @description Hash chain over results at `to`. The recomputed chain and the state agree on it. */
             result_chain: string;
@@ -10259,6 +11038,11 @@ export interface components {
             /** @constant */
             kind: "need";
         };
+        /** @description Identifies a person. */
+        WhoInput: {
+            /** @description The id, name or key. */
+            person: string;
+        };
         /** @description A daily time window. */
         Window: {
             /** @description Start time, such as `22:00`. */
@@ -10337,7 +11121,6 @@ export interface components {
             /** @description The content, as an upload to the entry's path plus `/.vdfs`. */
             upload?: components["schemas"]["ExtensionUploadInput"] | null;
         };
-        QueryLogExplainV1OutputCallShown: components["schemas"]["CallShown"];
     };
     responses: never;
     parameters: never;

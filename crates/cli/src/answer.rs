@@ -38,7 +38,7 @@ impl<'de, T: DeserializeOwned> Deserialize<'de> for Answer<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use althing_node::outputs::{log, programs::Image, tokens::Listed};
+    use althing_node::outputs::programs::Image;
     use althing_operations::{Op, actor::ShownSender, sys::CallOutput};
     use althing_protocol::Result;
     use serde_json::json;
@@ -55,16 +55,6 @@ mod tests {
         assert_eq!(image.manifest.version, "2");
         assert_eq!(json!(image), json);
         assert_eq!(read(json!({"kind": "job", "job": 1})), Ok(ShownSender::Unknown));
-    }
-
-    #[test]
-    fn missing_fields_from_an_older_node_are_accepted() {
-        let token: Listed = read(json!({"name": "a", "key": "ab", "created_us": 1})).unwrap();
-        assert!(!token.is_everywhere);
-        let entries = json!([{"index": 1, "term": 1, "kind": "engine"}]);
-        let json = json!({"entries": entries, "first_kept": 1, "last": 1});
-        let page: log::Page<Answer<log::ShownEntry>> = read(json).unwrap();
-        assert_eq!(json!(page.entries), entries);
     }
 
     #[test]

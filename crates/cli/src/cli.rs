@@ -6,10 +6,10 @@ use crate::{
         command, completions, config, credentials, deploy, describe, dev, device, doctor, entry,
         events, explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv,
         leases, leave, lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new,
-        observe, ocr, ops, outbox, own, packages, page, password, placement, plugins, policy,
-        private, proceed, program, programs, readings, receipts, recover, repair, role, salvage,
-        search, semantics, service, share, sidecar, sign, snapshot, spokes, status, test, token,
-        transform, trust, up, worker, zfs,
+        observe, ocr, open, ops, outbox, own, packages, page, password, person, placement, plugins,
+        policy, private, proceed, program, programs, readings, receipts, recover, repair, role,
+        salvage, search, semantics, service, share, sidecar, sign, snapshot, spokes, status, test,
+        token, transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -61,8 +61,7 @@ enum Command {
     Config(config::Command),
     #[command(subcommand)]
     Kv(kv::Command),
-    // Existing scripts use `capsule`. The alias must be visible to get shell completions.
-    #[command(subcommand, visible_alias = "capsule")]
+    #[command(subcommand)]
     File(capsule::Command),
     Zfs(zfs::Args),
     #[command(subcommand)]
@@ -133,8 +132,6 @@ enum Command {
     Enable(lifecycle::Named),
     #[command(subcommand)]
     Program(lifecycle::Command),
-    #[command(hide = true)]
-    Remove(lifecycle::Remove),
     Sign(sign::Sign),
     Programs(programs::Programs),
     Packages(packages::Args),
@@ -144,8 +141,6 @@ enum Command {
     Query(program::Query),
     #[command(subcommand)]
     Actor(actor::Command),
-    #[command(hide = true)]
-    Logs(program::Logs),
     #[command(subcommand)]
     Log(log::Command),
     Explain(explain::Args),
@@ -157,6 +152,8 @@ enum Command {
     Access(access::Args),
     #[command(subcommand)]
     Password(password::Command),
+    #[command(subcommand)]
+    Person(person::Command),
     #[command(subcommand)]
     Private(private::Command),
     #[command(subcommand)]
@@ -185,12 +182,13 @@ enum Command {
     Repair(repair::Args),
     Proceed(proceed::Args),
     Recover(recover::Args),
+    Open(open::Args),
     Salvage(salvage::Args),
     #[command(subcommand)]
     Key(key::Command),
     #[command(subcommand)]
     Outbox(outbox::Command),
-    #[command(subcommand, alias = "keys")]
+    #[command(subcommand)]
     RealmKeys(keys::Command),
     #[command(subcommand)]
     Ops(ops::Command),
@@ -284,7 +282,6 @@ async fn run(cli: Cli) -> Outcome {
         Command::Disable(args) => lifecycle::disable(&context, args).await,
         Command::Enable(args) => lifecycle::enable(&context, args).await,
         Command::Program(command) => lifecycle::run(&context, command).await,
-        Command::Remove(args) => lifecycle::remove(&context, args).await,
         Command::Sign(args) => sign::run(&context, &args),
         Command::Programs(args) => programs::programs(&context, args).await,
         Command::Packages(args) => packages::run(&context, args).await,
@@ -293,13 +290,13 @@ async fn run(cli: Cli) -> Outcome {
         Command::Call(args) => program::call(&context, args).await,
         Command::Query(args) => program::query(&context, args).await,
         Command::Actor(command) => actor::run(&context, command).await,
-        Command::Logs(args) => program::logs(&context, args).await,
         Command::Log(command) => log::run(&context, command).await,
         Command::Explain(args) => explain::run(&context, args).await,
         Command::Audit(args) => audit::run(&context, args).await,
         Command::Grant(args) => grant::grant(&context, args).await,
         Command::Revoke(args) => grant::revoke(&context, args).await,
         Command::Access(args) => access::run(&context, args).await,
+        Command::Person(command) => person::run(&context, command).await,
         Command::Password(command) => password::run(&context, command).await,
         Command::Share(command) => share::run(&context, command).await,
         Command::Private(command) => private::run(&context, command).await,
@@ -323,6 +320,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Snapshot(command) => snapshot::run(&context, command).await,
         Command::Repair(args) => repair::run(&context, args).await,
         Command::Salvage(args) => salvage::run(&context, args).await,
+        Command::Open(args) => open::run(&context, args).await,
         Command::Proceed(args) => proceed::run(&context, args).await,
         Command::Recover(args) => recover::run(&context, args).await,
         Command::Key(command) => key::run(&context, command).await,
@@ -379,7 +377,7 @@ fn trace(cli: &Cli, format: Format) {
         (2, _) => "debug",
         _ => "trace",
     };
-    let wish = std::env::var("ALTHING_LOG").ok().map(|wish| with_moved_targets(&wish));
+    let wish = std::env::var("ALTHING_LOG").ok();
     let filter = wish.and_then(|wish| EnvFilter::try_new(wish).ok()).unwrap_or_else(|| {
         // Dependencies need more -v flags, and openraft warns about things that are normal with one voter.
         let below = if cli.globals.verbose > 2 { "debug" } else { "warn,openraft=error" };
@@ -390,21 +388,6 @@ fn trace(cli: &Cli, format: Format) {
     format.start(filter);
 }
 
-/// Maps the legacy log target `althing_neighbours` to the crates that replaced it.
-fn with_moved_targets(filter: &str) -> String {
-    let directives =
-        filter.split(',').map(|it| match it.trim().strip_prefix("althing_neighbours") {
-            None => it.to_owned(),
-            Some(rest) => match rest.strip_prefix("::mqtt") {
-                Some(rest) => format!("althing_mqtt{rest}"),
-                None => format!(
-                    "althing_outbound{rest},althing_mqtt{rest},althing_context::lease{rest}"
-                ),
-            },
-        });
-    Vec::from_iter(directives).join(",")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -412,24 +395,6 @@ mod tests {
     #[test]
     fn the_command_line_is_well_formed() {
         command().debug_assert();
-    }
-
-    #[test]
-    fn capsule_is_an_alias_for_file() {
-        for name in ["file", "capsule"] {
-            let matches = command().try_get_matches_from(["althing", name, "gc"]);
-            let cli = matches.and_then(|it| Cli::from_arg_matches(&it));
-            let is_gc = matches!(cli, Ok(Cli { command: Command::File(capsule::Command::Gc), .. }));
-            assert!(is_gc, "{name}");
-        }
-    }
-
-    #[test]
-    fn the_old_neighbours_log_target_selects_the_new_crates() {
-        assert_eq!(
-            with_moved_targets("warn,althing_neighbours=debug,althing_neighbours::mqtt::inbox=off"),
-            "warn,althing_outbound=debug,althing_mqtt=debug,althing_context::lease=debug,althing_mqtt::inbox=off"
-        );
     }
 
     #[test]

@@ -17,7 +17,11 @@ use althing_client::{
     Client, Endpoint, Keystore, Options, Token,
     outbox::{Destination, Outbox},
 };
-use althing_operations::{Freshness, Nothing, Op, api::KV_TXN};
+use althing_node::api::Changed;
+use althing_operations::{
+    Freshness, Op,
+    api::{INSTRUCTION_SUBMIT, KV_TXN},
+};
 use althing_protocol::{Cause, Error, Kind, PublicKey, RealmId, Result, SecretKey};
 use clap::Args;
 use etcetera::BaseStrategy as _;
@@ -404,18 +408,17 @@ impl Remote {
         self.call(op.name(), op.encode(input)?).await
     }
 
-    /// Runs an optional query that has no input. Returns `None` if it fails.
-    pub(crate) async fn send_if_offered<O: DeserializeOwned>(
-        &self,
-        query: Op<Nothing, O>,
-    ) -> Result<Option<O>> {
-        let answer = self.send_undecoded(query, &Nothing {}).await;
-        answer.ok().map(|json| query.decode(&json)).transpose()
-    }
-
     /// Whether requests are signed with the user's key rather than by the node.
     pub(crate) fn signs(&self) -> bool {
         self.client.author().is_some()
+    }
+
+    /// Signs and submits what the node has planned for this client's key, if anything.
+    pub(crate) async fn sign(&self, mut changed: Changed) -> Result<Changed> {
+        for entry in std::mem::take(&mut changed.unsigned) {
+            changed.index = Some(self.send(INSTRUCTION_SUBMIT, &entry).await?.index);
+        }
+        Ok(changed)
     }
 
     /// Runs an action that needs the realm keys, so the node prepares its transaction. With `--key`, this function sets

@@ -1,6 +1,6 @@
 //! Exit codes and error reporting.
 
-use althing_protocol::{Error, Kind, released};
+use althing_protocol::{Error, Kind, phrases};
 use std::{fmt::Write as _, io, process::ExitCode};
 
 /// The table of exit codes, as `--help` shows it.
@@ -80,7 +80,7 @@ pub(crate) fn finish(outcome: Outcome, json: bool) -> ExitCode {
 
 /// Formats an error for the terminal.
 pub(crate) fn text(error: &Error) -> String {
-    let mut text = released::for_terminal(error);
+    let mut text = phrases::for_terminal(error);
     if let Some(ms) = error.retry_after_ms {
         let _ = write!(text, "\ntry again in {ms} ms");
     }

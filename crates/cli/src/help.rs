@@ -11,9 +11,9 @@ const GROUPS: [(&str, &str); 12] = [
     ("Sensors", "readings alarm automation device plugins board command spokes"),
     (
         "Access",
-        "token password address private share access grant revoke grants role own key realm-keys",
+        "person token password address private share access grant revoke grants role own key realm-keys",
     ),
-    ("Backups", "backup restore snapshot repair proceed recover salvage"),
+    ("Backups", "backup restore snapshot repair proceed recover open salvage"),
     (
         "Cluster",
         "invite uninvite join observe members member promote demote transfer-leader leave semantics",

@@ -11,6 +11,7 @@ mod context;
 mod diagnostics;
 mod exit;
 mod help;
+mod local_files;
 mod mistake;
 mod models_program;
 mod older_node;
@@ -19,8 +20,6 @@ mod package;
 mod pages;
 mod plugins;
 mod prelude;
-#[cfg(test)]
-mod released;
 mod schema;
 mod service;
 mod shipped;

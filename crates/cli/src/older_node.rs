@@ -3,7 +3,7 @@
 use althing_client::Client;
 use althing_node::outputs::node::Pong;
 use althing_operations::{Freshness, Nothing, Op, is_unknown_to_node};
-use althing_protocol::{Build, Error, Kind, Version};
+use althing_protocol::{Build, Error};
 use std::cmp::Ordering;
 
 /// The ping query, which requires no grant.
@@ -21,13 +21,7 @@ pub(crate) async fn explain(client: &Client, operation: &str, error: Error) -> E
 }
 
 async fn build_of(client: &Client) -> Option<Build> {
-    let version = match client.send(PING, &Nothing {}, Freshness::Local).await {
-        Ok(pong) => pong.version,
-        // The first release has no ping.
-        Err(error) if error.kind == Kind::NotFound => None,
-        Err(_) => return None,
-    };
-    version.unwrap_or_else(|| Version::FIRST.to_string()).parse().ok()
+    client.send(PING, &Nothing {}, Freshness::Local).await.ok()?.version.parse().ok()
 }
 
 fn reworded(operation: &str, error: Error, node: &Build, own: &Build) -> Error {
@@ -49,6 +43,7 @@ fn reworded(operation: &str, error: Error, node: &Build, own: &Build) -> Error {
 mod tests {
     use super::*;
     use althing_operations::unknown_operation;
+    use althing_protocol::Kind;
 
     const OPERATION: &str = "query:new.v1";
 

@@ -97,7 +97,7 @@ pub(crate) fn table(
     none: &str,
 ) -> String {
     let mut table = Table::new();
-    table.load_preset(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
+    table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
     table.set_header(titles);
     for row in rows {
         table.add_row(row.iter().map(|cell| printable(cell).into_owned()));

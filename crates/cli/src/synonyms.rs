@@ -6,8 +6,7 @@ use clap::Command;
 const SYNONYMS: [&[&str]; 3] =
     [&["list", "ls"], &["remove", "rm", "delete", "del", "uninstall"], &["show", "stat"]];
 
-/// Adds hidden aliases to nested subcommands only. The top-level `remove` removes a member, so it must not be run by
-/// accident.
+/// Adds hidden aliases to the subcommands of each group.
 pub(crate) fn added(althing: Command) -> Command {
     althing.mut_subcommands(add_to_group)
 }
@@ -34,14 +33,13 @@ mod tests {
     use crate::cli;
 
     #[test]
-    fn aliases_apply_to_subcommands_but_not_top_level_remove() {
+    fn aliases_apply_only_to_subcommands() {
         let althing = cli::command();
         let found = |line: &str| {
             let command = line.split(' ').try_fold(&althing, |it, word| it.find_subcommand(word));
             command.map(clap::Command::get_name)
         };
-        let guesses =
-            ["kv delete", "policy ls", "extension rm", "capsule show", "job schedule del"];
+        let guesses = ["kv delete", "policy ls", "extension rm", "file show", "job schedule del"];
         assert_eq!(guesses.map(found), ["del", "list", "remove", "stat", "rm"].map(Some));
         assert_eq!(found("rm"), None);
     }

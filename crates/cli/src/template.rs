@@ -22,9 +22,6 @@ static WORLDS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../wit");
 /// The workspace manifest that the Rust SDK inherits from.
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 
-/// The id of the shipped program behind `althing alarm`.
-const ALARM: &str = "alarm";
-
 /// The placeholder project name in `templates/web`.
 const WEB_EXAMPLE: &str = "pinboard";
 
@@ -88,12 +85,6 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
         return Err(Error::invalid(format!(
             "{name}: is built into every realm, so no other program can have that id; choose \
              another name"
-        )));
-    }
-    if name.as_str() == ALARM {
-        return Err(Error::invalid(format!(
-            "{name}: is the program that runs the realm's alarms, and replacing it would silence \
-             them; choose another name"
         )));
     }
     if kind == Kind::Driver && name.as_str() == INTERPRETER {
@@ -214,8 +205,8 @@ fn standalone(manifest: &[u8]) -> Result<String> {
     let section = |name: &str| workspace.get("workspace").and_then(|all| all.get(name));
     let package = section("package");
     let dependencies = section("dependencies");
-    // These sections are only needed for developing the SDK itself.
-    manifest.remove("lints");
+    // These sections are only needed for developing the SDK itself. Cargo warns if a member has no `lints` at all.
+    manifest.insert("lints".to_owned(), Table::new().into());
     manifest.remove("dev-dependencies");
     inherit(manifest.get_mut("package"), package);
     inherit(manifest.get_mut("dependencies"), dependencies);
@@ -355,12 +346,8 @@ mod tests {
 
     #[test]
     fn an_invalid_name_gets_a_clear_error() {
-        for (kind, name) in [
-            (Kind::Actor, SYS),
-            (Kind::Actor, ACTOR),
-            (Kind::Actor, ALARM),
-            (Kind::Driver, INTERPRETER),
-        ] {
+        for (kind, name) in [(Kind::Actor, SYS), (Kind::Actor, ACTOR), (Kind::Driver, INTERPRETER)]
+        {
             let error = project(kind, &ProgramId::new(name).unwrap(), Language::Rust);
             let message = error.unwrap_err().message;
             assert!(message.ends_with("choose another name"), "{message}");

@@ -4,8 +4,8 @@ use crate::context::Remote;
 use althing_context::container::is_in_container;
 use althing_node::api::realm::{Nothing, REALM_STATUS};
 use althing_packaging::write_if_changed;
-use althing_protocol::{Error, Result, if_exists, parser_words, text_of};
-pub(crate) use althing_protocol::{file_error, read_text};
+use althing_protocol::{Error, Result, if_exists, text_of};
+pub(crate) use althing_protocol::{file_error, read_text, read_within};
 use serde_json::Value;
 use std::{
     convert::Infallible,
@@ -54,7 +54,7 @@ impl Source {
     pub(crate) fn read(&self, bytes_max: usize) -> Result<Vec<u8>> {
         let bytes = match self {
             Self::Text(text) => text.clone().into_bytes(),
-            Self::File(path) => file_head(path.as_ref(), bytes_max)?,
+            Self::File(path) => read_within(path.as_ref(), bytes_max)?,
             Self::Stdin => {
                 head(attached_stdin()?.lock(), bytes_max).map_err(|e| file_error("stdin", &e))?
             }
@@ -70,7 +70,7 @@ impl Source {
 
     /// Reads the value as text.
     pub(crate) fn read_text(&self, bytes_max: usize) -> Result<String> {
-        text_of(&self.name(), self.read(bytes_max)?)
+        text_of(&self.name(), &self.read(bytes_max)?)
     }
 
     /// Reads the value and parses it as JSON.
@@ -78,7 +78,6 @@ impl Source {
         let text = self.read_text(bytes_max)?;
         serde_json::from_str(&text).map_err(|e| {
             let name = self.name();
-            let e = parser_words(&text, e);
             Error::invalid(format!("{name}: not JSON: {e}; a text needs quotes: '\"text\"'"))
         })
     }
@@ -154,17 +153,18 @@ pub(crate) fn seconds(duration: Duration) -> u32 {
     duration.as_secs().try_into().unwrap_or(u32::MAX)
 }
 
+/// Converts the value of `--ttl` to seconds, rounding up.
+pub(crate) fn ttl_seconds(ttl: Duration) -> Result<u32> {
+    let seconds = ttl.as_secs().saturating_add((ttl.subsec_nanos() > 0).into());
+    seconds.try_into().map_err(|_| Error::invalid("--ttl: too long; give a time below 136 years"))
+}
+
 /// Returns the log's current time plus `lifetime`, in microseconds since the Unix epoch, or `None` on overflow. Grants
 /// and invitations expire by the log's clock, which may differ from the local one.
 pub(crate) async fn from_now_us(remote: &Remote, lifetime: Duration) -> Result<Option<u64>> {
     let status = remote.send(REALM_STATUS, &Nothing {}).await?;
-    // An older node reports only the time of its last entry.
-    let clock_us = match status.clock_us {
-        0 => status.timestamp_us.max(time_us(SystemTime::now()).unwrap_or(0)),
-        clock_us => clock_us,
-    };
     let lifetime_us = u64::try_from(lifetime.as_micros()).ok();
-    Ok(lifetime_us.and_then(|us| clock_us.checked_add(us)))
+    Ok(lifetime_us.and_then(|us| status.clock_us.checked_add(us)))
 }
 
 #[cfg(test)]

@@ -86,7 +86,7 @@ pub fn read_key(path: &Path) -> Result<SecretKey> {
     owner_only(path, &metadata, "600")?;
     let mut bytes = Zeroizing::new(Vec::new());
     file.take(FILE_BYTES_MAX).read_to_end(&mut bytes).map_err(|e| damaged(path, &e.to_string()))?;
-    let text = text_of("its text", std::mem::take(&mut *bytes));
+    let text = text_of("its text", &bytes);
     let text = Zeroizing::new(text.map_err(|e| damaged(path, &e.message))?);
     parse(&text).map_err(|reason| damaged(path, reason))
 }

@@ -13,7 +13,7 @@ use std::{
 /// The membership fields of a node's identity response.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Members {
-    /// Empty if the node runs an earlier release.
+    /// Empty if no member listens on the network.
     #[serde(default)]
     members: Vec<Member>,
     realm_url: Option<String>,

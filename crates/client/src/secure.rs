@@ -32,7 +32,7 @@ use tokio_rustls::{TlsConnector, client::TlsStream};
 const IDENTITY: &str = "/v1/identity";
 /// Size limit for the identity response.
 const IDENTITY_BYTES_MAX: usize = 16 << 10;
-/// The prefix of an authority's id. Released clients reject tokens with new fields, so the id is formatted as a key.
+/// The prefix of an authority's id. A token lists only keys, so the id is formatted as one.
 const AUTHORITY_MARK: &[u8] = b"realm";
 
 /// The trusted nodes and the certificate that each last presented.

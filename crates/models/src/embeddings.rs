@@ -5,7 +5,7 @@ use althing_protocol::{Error, Result};
 use rten::{Model, ModelOptions};
 use rten_tensor::{NdTensor, prelude::*};
 use std::fmt::Display;
-use tokenizers::Tokenizer;
+use tokenizers::{EncodeOptions, Override, Tokenizer};
 
 pub(super) struct Engine {
     model: Model,
@@ -14,9 +14,7 @@ pub(super) struct Engine {
 
 impl Engine {
     pub(super) fn load(model: Vec<u8>, tokenizer: &[u8]) -> Result<Self> {
-        let mut tokenizer = Tokenizer::from_bytes(tokenizer).map_err(failed)?;
-        // Override the tokenizer's config, which pads and truncates to 128 tokens.
-        tokenizer.with_padding(None).with_truncation(None).map_err(failed)?;
+        let tokenizer = tokenizers::from_bytes(tokenizer).map_err(failed)?;
         let model = ModelOptions::with_all_ops().prepack_weights(true).load(model);
         Ok(Self { model: model.map_err(failed)?, tokenizer })
     }
@@ -24,8 +22,13 @@ impl Engine {
     /// Embeds one text at a time. The model quantizes by the range of its whole input, so batching would change the
     /// vector.
     pub(super) fn read(&self, text: &str) -> Result<Meaning> {
-        let encoding = self.tokenizer.encode_fast(text, true).map_err(failed)?;
-        let mut tokens: Vec<i32> = encoding.get_ids().iter().map(|id| id.cast_signed()).collect();
+        // The tokenizer's own settings pad and truncate to 128 tokens.
+        let mut options = EncodeOptions::default();
+        options.padding = Override::Off;
+        options.truncation = Override::Off;
+        let encodings = self.tokenizer.encode(text, &options).wait().map_err(failed)?;
+        let ids = encodings.iter().flat_map(|encoding| encoding.ids());
+        let mut tokens: Vec<i32> = ids.map(|id| id.cast_signed()).collect();
         let is_cut = tokens.len() > TOKENS_MAX;
         if is_cut {
             // Preserve the end-of-sequence token.

@@ -69,3 +69,7 @@ fn run(args: &[&str]) -> io::Result<()> {
         _ => Err(io::Error::other(HELP.trim_end())),
     }
 }
+
+// A dependency for the sake of its features alone.
+#[cfg(test)]
+use althing_one_build as _;

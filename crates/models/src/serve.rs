@@ -6,7 +6,7 @@ use crate::{
     embeddings, media, pixels,
 };
 use althing_models_wire::{
-    DateSearch, Excerpt, Failure, GREETING, MediaRequest, Request,
+    Excerpt, Failure, GREETING, MediaRequest, Request,
     limits::{DECODE_CPU_MAX, MODEL_CPU_MAX},
 };
 use althing_protocol::{Error, Result};
@@ -115,9 +115,6 @@ impl Server {
             }
             Request::Media(MediaRequest::RawThumbnail { size }) => {
                 json(&media::raw_thumbnail(&file(), size)?)
-            }
-            Request::Media(MediaRequest::CameraDate) => {
-                json(&DateSearch::from(media::capture(&Excerpt::from_bytes(file()))))
             }
             Request::Media(MediaRequest::Capture) => {
                 json(&media::capture(&Excerpt::from_bytes(file())))

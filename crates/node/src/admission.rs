@@ -143,7 +143,7 @@ mod tests {
     use althing_protocol::Kind;
 
     fn caller(n: u8) -> Caller {
-        Caller { key: PublicKey([n; 32]), name: format!("c{n}") }
+        Caller::new(PublicKey([n; 32]), format!("c{n}"))
     }
 
     #[test]

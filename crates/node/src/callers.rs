@@ -46,7 +46,7 @@ struct StoredCaller {
 
 impl StoredCaller {
     fn caller(&self, name: &str) -> Caller {
-        Caller { key: self.secret.public(), name: name.to_owned() }
+        Caller::new(self.secret.public(), name)
     }
 }
 

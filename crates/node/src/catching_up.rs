@@ -3,8 +3,7 @@
 //! A node that was off or cut off, or was started from an old copy, may lack revocations. Once another member has given
 //! it a reason to think so, it must catch up before it answers. Without one, it may serve local reads even if it is alone.
 
-use crate::callers::LOCAL;
-use althing_operations::{Caller, Freshness, task::spawn};
+use althing_operations::{Freshness, task::spawn};
 use althing_protocol::{Error, Result};
 use althing_realm::{Comparison, MemberList, Realm};
 use futures::future::BoxFuture;
@@ -43,11 +42,6 @@ impl CatchingUp {
             spawn(stopping.run_until_cancelled_owned(task));
         }
         Self { realm, standing }
-    }
-
-    /// Like [`Self::check`], but admits the machine's owner, who may have to salvage its data.
-    pub(crate) async fn check_for(&self, caller: &Caller) -> Result<()> {
-        if caller.name == LOCAL { Ok(()) } else { self.check().await }
     }
 
     /// Waits for the node to catch up if it must, and fails if it cannot.

@@ -4,6 +4,7 @@ pub(crate) mod create;
 mod lock;
 pub(crate) mod mounts;
 pub(crate) mod scratch;
+pub(crate) mod swap;
 
 pub(crate) use lock::Lock;
 

@@ -1,19 +1,27 @@
-//! Registers a node's features and collects their initial grants for a new realm.
+//! Registers a node's features.
 
+use crate::callers::Callers;
+use crate::closed::Closed;
 use crate::config::{Config, operations::Live};
-use crate::house::DutyRecorder;
+use crate::founding::FoundingGrants;
+use crate::house::{DutyRecorder, LogReaders, TaskWatch};
+use crate::people::People;
 use crate::plugins::Plugins;
-use crate::sign_in::SignIns;
+use crate::replaced::Replaced;
+use crate::rights::RightsManager;
+use crate::succession::Succession;
 use crate::titles::TitleStore;
+use crate::tokens::Tokens;
+use crate::upgrade::Upgrade;
 use crate::workers::Workers;
-use crate::{job_types, spokes};
+use crate::{LOCAL, data_dir, job_types, spokes};
 use althing_address::{Address, Discovery, Listener, PeerPort};
 use althing_ai::Ai;
 use althing_alarms::Alarms;
 use althing_apps::{Apps, Site};
 use althing_backup::{Backups, schedule::Schedule};
 use althing_capsules::{Capsules, Supplier};
-use althing_context::Features;
+use althing_context::{ClosedBy, Closure, Features};
 use althing_downloads::Downloads;
 use althing_drivers::Drivers;
 use althing_extensions::Extensions;
@@ -21,7 +29,7 @@ use althing_installer::{Catalog, Installer};
 use althing_mail::Mail;
 use althing_mqtt::Mqtt;
 use althing_outbound::Outbound;
-use althing_protocol::{PublicKey, Result, SecretKey, v1};
+use althing_protocol::{Result, SecretKey};
 use althing_realm::Realm;
 use althing_spokes::Spokes;
 use althing_vdfs::Tree;
@@ -33,12 +41,14 @@ use std::sync::Arc;
 #[derive(Clone)]
 pub(crate) struct NodeFeatures {
     pub(crate) all: Features,
+    pub(crate) closure: Closure,
+    pub(crate) succession: Arc<Succession>,
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) supplier: Arc<Supplier>,
     pub(crate) address: Arc<Address>,
     pub(crate) downloads: Arc<Downloads>,
     pub(crate) passwords: Arc<Passwords>,
-    pub(crate) sign_ins: Arc<SignIns>,
+    pub(crate) people: Arc<People>,
     pub(crate) webdav: althing_webdav::Service,
     pub(crate) extensions: Arc<Extensions>,
     pub(crate) apps: Arc<Apps>,
@@ -54,21 +64,47 @@ pub(crate) struct NodeFeatures {
     pub(crate) own_pages: PathBuf,
 }
 
+/// What the features need besides the settings and the realm.
+pub(crate) struct Parts {
+    pub(crate) secret: SecretKey,
+    pub(crate) supplier: Arc<Supplier>,
+    pub(crate) callers: Arc<Callers>,
+    pub(crate) closure: Closure,
+    pub(crate) listener: Option<Listener>,
+    pub(crate) site: Site,
+    pub(crate) catalog: Option<Catalog>,
+}
+
 impl NodeFeatures {
     /// Creates the features for `config`. They are stopped in reverse order.
-    pub(crate) async fn new(
-        config: &Config,
-        realm: &Arc<Realm>,
-        secret: SecretKey,
-        supplier: Arc<Supplier>,
-        listener: Option<Listener>,
-        site: Site,
-        catalog: Option<Catalog>,
-    ) -> Result<Self> {
+    pub(crate) async fn new(config: &Config, realm: &Arc<Realm>, parts: Parts) -> Result<Self> {
+        let Parts { secret, supplier, callers, closure, listener, site, catalog } = parts;
         let Config { dir, settings, .. } = config;
         let mut all = Features::new(realm, secret.clone());
+        all.try_add(|node| Upgrade::new(node, dir))?;
+        all.add(|node| Arc::new(FoundingGrants(node)));
+        all.add(|node| Arc::new(LogReaders(node)));
         let capsules = all.try_add(|node| Capsules::start(node, settings.for_capsules(dir)?))?;
         supplier.attach(&capsules);
+        let tree = Tree::new(&capsules);
+        all.add(|node| althing_vdfs::Entries::new(node, &tree));
+        // A drill may run beside the real node, on the same board.
+        let drivers = match closure.closed_by() {
+            Some(ClosedBy::Drill) => Plugins::add_idle(&mut all, dir, settings, realm),
+            _ => Plugins::add(&mut all, dir, settings, realm, &secret).await?,
+        };
+        all.add(|node| Replaced::new(node, &capsules, config));
+        let tokens = all.add(|node| {
+            Arc::new(Tokens {
+                node,
+                callers: Arc::clone(&callers),
+                capsules: Arc::clone(&capsules),
+            })
+        });
+
+        // The features above touch only this machine.
+        all.obey(closure.clone());
+        all.add(|node| Arc::new(Closed { node, callers, folder: data_dir::realm(dir) }));
         let address = all.add(|node| Address::new(node, &capsules, listener, dir));
         // Refresh now, so that the first client gets the same certificate as before the restart.
         if let Err(error) = address.refresh().await {
@@ -79,13 +115,10 @@ impl NodeFeatures {
             all.add(Discovery::new);
         }
         let outbound = all.add(|node| Outbound::new(node, &capsules));
-        let tree = Tree::new(&capsules);
-        all.add(|node| althing_vdfs::Entries::new(node, &tree));
         let downloads = Downloads::new(&capsules);
         all.offer(&downloads, althing_downloads::operations);
         all.add(|_| Arc::new(althing_s3::S3(Arc::clone(&capsules))));
         let passwords = all.add(|node| Passwords::new(node, &capsules, &address, site.local));
-        let sign_ins = all.add(|node| SignIns::new(node, &capsules));
         let webdav = althing_webdav::Service::new(&capsules, &tree);
         all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
         let workers = all.add(|node| Arc::new(Workers(node)));
@@ -93,9 +126,12 @@ impl NodeFeatures {
         all.add(|node| althing_media::Media::new(node, &tree, ai.runner()));
         all.offer(realm, althing_readings::operations);
         all.add(|node| {
-            Arc::new(TitleStore { node, automation_grant: althing_automations::edit_grant })
+            Arc::new(TitleStore {
+                node,
+                capsules: Arc::clone(&capsules),
+                automation_grant: althing_automations::edit_grant,
+            })
         });
-        let drivers = Plugins::add(&mut all, dir, settings, realm, &secret).await?;
         let spokes = all.try_add(|node| spokes::start(node, dir, settings, drivers.as_ref()))?;
         let mqtt = all.add(|node| Mqtt::new(node, &outbound));
         all.add(|node| Mail::new(node, &capsules, &outbound));
@@ -113,22 +149,32 @@ impl NodeFeatures {
             let webhook = &settings.backup.heartbeat;
             let backups =
                 Backups::new(node, &capsules, &outbound, dir.clone(), reserve_bytes, webhook);
-            Ok(Schedule::new(backups, settings.backup.schedule()?))
+            Ok(Schedule::new(backups, settings.backup.section(realm.me()), LOCAL))
         })?;
         let live =
             Arc::new(Live { realm: Arc::clone(realm), schedule, config: config.clone().into() });
         all.offer(&live, Live::operations);
         let features = all.clone();
         all.add(|node| Arc::new(DutyRecorder { node, capsules: Arc::clone(&capsules), features }));
+        let features = all.clone();
+        let succession = all.try_add(|node| Succession::new(node, features, dir))?;
+        let features = all.clone();
+        let people = all.try_add(|node| People::new(node, &tokens, features, dir))?;
+        let features = all.clone();
+        all.add(|_| Arc::new(RightsManager { tokens, features }));
+        let features = all.clone();
+        all.add(|_| Arc::new(TaskWatch(features)));
         let own_pages = dir.join("pages");
         Ok(Self {
             all,
+            closure,
+            succession,
             capsules,
             supplier,
             address,
             downloads,
             passwords,
-            sign_ins,
+            people,
             webdav,
             extensions,
             apps,
@@ -140,19 +186,4 @@ impl NodeFeatures {
             own_pages,
         })
     }
-}
-
-/// Returns a new realm's initial grants. They are created before any feature exists, and their order determines their
-/// ids.
-pub(crate) fn founding_grants(
-    owners: &[PublicKey],
-    recovery: Option<&PublicKey>,
-) -> Vec<v1::Grant> {
-    let mut grants = althing_readings::grants();
-    grants.extend(althing_context::access::grants(owners));
-    grants.extend(althing_spokes::grants());
-    grants.extend(althing_context::lease::grants());
-    grants.extend(althing_alarms::grants());
-    grants.extend(recovery.into_iter().flat_map(althing_backup::recovery::founding_grants));
-    grants
 }

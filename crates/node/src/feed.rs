@@ -11,6 +11,7 @@ use althing_context::Follower;
 use althing_operations::{Caller, Freshness};
 use althing_protocol::{Error, Result};
 use althing_realm::LogEntry;
+use althing_realm_api::{ShownEntry, show_entry};
 use althing_rpc::v1::LogRequest;
 use futures::future::BoxFuture;
 use futures::stream::{self, Stream};
@@ -88,6 +89,11 @@ impl LogFeed {
             }
         }
         Ok(self.page.pop_front().inspect(|entry| self.next = entry.index + 1))
+    }
+
+    /// Like [`Self::next`], but in the form that people read.
+    pub(crate) async fn next_shown(&mut self) -> Result<Option<ShownEntry>> {
+        self.next().await?.map(|item| show_entry(&self.host.realm, &item)).transpose()
     }
 
     /// Waits for new entries. Returns `false` on shutdown.

@@ -58,7 +58,7 @@ pub fn init_at(
         let program = "*".into();
         let method = "*".into();
         let mut grants = vec![v1::Grant { subject, program, method, ..v1::Grant::default() }];
-        grants.extend(crate::features::founding_grants(&[options.founder, local], recovery));
+        grants.extend(crate::founding::grants(&[options.founder, local], recovery));
         let founding =
             Founding { name: options.name.clone(), founder: options.founder, node, grants };
         let realm =

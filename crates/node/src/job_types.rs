@@ -32,7 +32,6 @@ pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
 
 async fn types(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<JobTypes> {
     let view = capsules.realm().view(context.read).await?;
-    capsules.realm().check_switched("jobs", &view).await?;
     let offers = capsules.realm().job_offers(view.clone()).await?;
     blocking(move || {
         let mut types = commands(&offers);

@@ -127,7 +127,7 @@ async fn enter(options: &JoinOptions) -> Result<Joined> {
         )));
     }
     let mut follows_members = false;
-    // A failed attempt of an older release left no marker.
+    // A directory without a realm is a failed attempt, even if it has no marker.
     if is_joining(dir) || found.is_none() {
         settings::save(dir, options)?;
         let text = config::read(&data_dir::config_file(dir), false)?;

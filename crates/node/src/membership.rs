@@ -1,6 +1,6 @@
 //! Membership operations: leaving the realm, proceeding without absent members, and drafting join tokens.
 
-use crate::{api, callers::LOCAL, removal, tokens::PROGRAM};
+use crate::{api, removal, tokens::PROGRAM};
 use althing_capsules::Capsules;
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, task::spawn, with};
 use althing_protocol::{Contact, Error, JoinToken, Result, SYS, limits, v1};
@@ -49,37 +49,38 @@ pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             drafts,
             RequiredGrant::new(SYS, "member_invite"),
             with(capsules.realm(), draft),
-        ),
+        )
+        .admits_machine(),
         Operation::needing(
             api::NODE_PROCEED,
-            "Lets the running members go on without those that may have later writes. Only for the caller local.",
+            "Lets the running members go on without those that may have later writes.",
             RequiredGrant::new(PROGRAM, "proceed"),
             with(capsules.realm(), proceed),
-        ),
+        )
+        // A grant is not enough, because the grants themselves may be outdated.
+        .only_for_local("on a member's machine, run `althing proceed` without a token file"),
     ]
 }
 
-/// A grant is not enough, because the grants themselves may be outdated.
-async fn proceed(realm: Arc<Realm>, context: Context, _: Nothing) -> Result<Proceeded> {
-    if context.caller.name != LOCAL {
-        return Err(Error::denied(
-            "proceed: only the caller local may decide this; on a member's machine, run `althing proceed` without a \
-             token file",
-        ));
-    }
+async fn proceed(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Proceeded> {
     Ok(Proceeded { was_waiting: realm.proceed().await? })
 }
 
 async fn draft(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<JoinDraft> {
+    let token = join_token(&realm).await?;
+    Ok(JoinDraft { token: token.text().to_string(), invite: token.invite().to_string() })
+}
+
+/// Makes a join token that is not valid yet.
+pub(crate) async fn join_token(realm: &Arc<Realm>) -> Result<JoinToken> {
     let members = realm.members_now().await?.members;
     if members.len() == 1 {
         realm.check_peer_listener()?;
     }
     let advertised = join_contacts(&members)?;
-    let asked = Vec::from_iter(members.iter().map(|member| contacts_of(&realm, member)));
+    let asked = Vec::from_iter(members.iter().map(|member| contacts_of(realm, member)));
     let contacts = with_alternatives(advertised, &try_join_all(asked).await?);
-    let token = JoinToken { realm: realm.id(), secret: althing_client::generate()?, contacts };
-    Ok(JoinDraft { token: token.text().to_string(), invite: token.invite().to_string() })
+    Ok(JoinToken { realm: realm.id(), secret: althing_client::generate()?, contacts })
 }
 
 async fn contacts_of(realm: &Realm, member: &MemberShown) -> Result<Vec<Contact>> {
@@ -101,7 +102,7 @@ fn with_alternatives(mut contacts: Vec<Contact>, by_member: &[Vec<Contact>]) -> 
 }
 
 /// Returns the members that a joining machine can contact. Voters come first, as they are closest to the leader.
-pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
+fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
     let reached = members.iter().filter_map(|member| Some((member, member.address.clone()?)));
     let mut reached: Vec<_> = reached.collect();
     if reached.is_empty() {
@@ -131,7 +132,29 @@ async fn leave(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Left> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use althing_protocol::PublicKey;
+    use althing_protocol::{Kind, PublicKey};
+
+    #[test]
+    fn reachable_voters_are_contacted_first() {
+        let member = |id, role: &str, address: Option<&str>| MemberShown {
+            role: role.into(),
+            address: address.map(Into::into),
+            ..crate::names::tests::member(id, &[])
+        };
+        let members = [
+            member(1, "voter", None),
+            member(2, "learner", Some("pi:1")),
+            member(3, "voter", Some("nas:1")),
+        ];
+        let addresses = |members: &[MemberShown]| {
+            Vec::from_iter(join_contacts(members).unwrap().into_iter().map(|it| it.address))
+        };
+        assert_eq!(addresses(&members), ["nas:1", "pi:1"]);
+        let many = Vec::from_iter((10..90).map(|id| member(id, "voter", Some("pi:1"))));
+        assert_eq!(addresses(&many).len(), limits::JOIN_CONTACTS_MAX);
+        let error = join_contacts(&members[..1]).unwrap_err();
+        assert!(error.kind == Kind::Conflict && error.message.contains("peers.listen"), "{error}");
+    }
 
     #[test]
     fn a_member_with_many_networks_leaves_room_for_the_others() {

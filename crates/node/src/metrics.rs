@@ -6,6 +6,7 @@ use crate::{host::Host, house::House};
 use althing_backup::schedule::Status;
 use althing_capsules::Report;
 use althing_operations::jobs::{JobCounts, JobsOverview};
+use althing_operations::memory::BUDGET;
 use althing_operations::{Freshness, input_schema};
 use althing_protocol::{Error, Result};
 use althing_readings::Reading;
@@ -27,8 +28,7 @@ use std::time::Instant;
 const LATENCY_BUCKETS_S: [f64; 12] =
     [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.5, 2.5];
 
-/// Counters and their help texts. They were originally gauges, which remain under their old names: `althing_realm_fuel`
-/// is the gauge, `althing_fuel_total` the counter.
+/// The status fields that are counters, and their help texts. All other fields are gauges.
 const COUNTED: [(&str, &str); 4] = [
     ("instructions", "Instructions run since the node started"),
     ("failures", "Instructions that failed since the node started"),
@@ -134,6 +134,12 @@ fn register_requests(registry: &mut Registry, host: &Host) {
     ] {
         registry.register(name, help, ConstGauge::new(permits.in_use() as f64));
     }
+    for (name, help, bytes) in [
+        ("requests_memory_bytes", "Memory that requests hold", BUDGET.used_bytes()),
+        ("requests_memory_limit_bytes", "Memory that requests may hold", BUDGET.bytes()),
+    ] {
+        registry.register(name, help, ConstGauge::new(bytes as f64));
+    }
 }
 
 fn register_care(registry: &mut Registry, house: Option<Arc<House>>, backups: Option<Status>) {
@@ -155,8 +161,8 @@ fn register_status(registry: &mut Registry, host: &Host, capsules: Option<Report
     let mut numbers = BTreeMap::new();
     flatten("realm", &json!(host.realm.status()?), &mut numbers);
     flatten("capsules", &json!(capsules), &mut numbers);
-    // Add a second name for this gauge, because the old one has the `_total` suffix reserved for counters.
-    if let Some(actors) = numbers.get("realm_actors_total").copied() {
+    // The suffix `_total` is reserved for counters.
+    if let Some(actors) = numbers.remove("realm_actors_total") {
         registry.register(
             "realm_actors",
             "Actors, including stopped ones",
@@ -164,8 +170,8 @@ fn register_status(registry: &mut Registry, host: &Host, capsules: Option<Report
         );
     }
     for (name, help) in COUNTED {
-        if let Some(number) = numbers.get(&format!("realm_{name}")) {
-            registry.register(name, help, ConstCounter::new(*number as u64));
+        if let Some(number) = numbers.remove(&format!("realm_{name}")) {
+            registry.register(name, help, ConstCounter::new(number as u64));
         }
     }
     for (name, help, count) in host.features.capsules.counters() {

@@ -6,10 +6,10 @@ use crate::api;
 use crate::callers::Callers;
 use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
-use althing_context::{Features, NamedKey};
+use althing_context::{Features, NamedKey, titles::TitleKind};
 use althing_operations::{Nothing, Operation, RequiredGrant, text::on_one_line};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result, SYS};
-use althing_realm::{Freshness, MemberShown, Realm, blocking};
+use althing_realm::{Freshness, GrantTable, MemberShown, Realm, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -36,7 +36,7 @@ pub struct Named {
     pub key: String,
     /// Its name.
     pub name: String,
-    /// The kind of key owner: `token`, `member`, `extension`, `automation` or `founder`.
+    /// The kind of key owner: `token`, `device`, `member`, `extension`, `automation` or `founder`.
     pub is: String,
 }
 
@@ -55,7 +55,11 @@ pub(crate) fn query(realm: Arc<Realm>, callers: Arc<Callers>, features: Features
     )
 }
 
-async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> Result<Names> {
+pub(crate) async fn list(
+    realm: Arc<Realm>,
+    callers: Arc<Callers>,
+    features: Features,
+) -> Result<Names> {
     let members = realm.members_now().await?.members;
     let called = of_machines(&members);
     let own = callers.list();
@@ -77,10 +81,29 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> R
     for member in &members {
         names.extend(called.get(&member.id).map(|name| Named::new(&member.key, name, "member")));
     }
+    names.extend(devices(&realm, &grants, &names).await?);
     names.extend(founders(realm).await?);
     let own: Vec<_> = own.iter().map(|(token, _)| token.key.to_string()).collect();
     names.extend(keys_in_labels(&members, &own));
     Ok(Names { names })
+}
+
+/// Names each device after its person, like `Ann (laptop)`. `known` has the people's ids.
+async fn devices(realm: &Realm, grants: &GrantTable, known: &[Named]) -> Result<Vec<Named>> {
+    let view = realm.local_view();
+    let titles = blocking(move || TitleKind::Person.list(&view)).await?;
+    let named =
+        grants.devices().filter(|(_, it)| it.key != it.person).filter_map(|(key, device)| {
+            let person = grants.person_of(key).to_string();
+            let id = known.iter().find(|named| named.key == person).map(|named| &named.name);
+            let name = format!(
+                "{} ({})",
+                titles.get(&person).or(id)?,
+                on_one_line(&device.name, NAME_CHARS_MAX)
+            );
+            Some(Named::new(key, name, "device"))
+        });
+    Ok(named.collect())
 }
 
 /// Collects the worker and `local` caller keys that members publish in labels, excluding this node's `own` callers.

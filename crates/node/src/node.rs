@@ -1,10 +1,11 @@
 //! Starts and stops a node.
 
 use crate::callers::Callers;
+use crate::closed;
 use crate::config::{self, Config, Observe};
 use crate::data_dir::{self, Lock};
 use crate::doctor::last_run;
-use crate::features::NodeFeatures;
+use crate::features::{NodeFeatures, Parts};
 use crate::host::Host;
 use crate::labels;
 use crate::listen::bind;
@@ -18,7 +19,7 @@ use crate::worker::{self, Working};
 use althing_apps::{ConfiguredName, Site};
 use althing_capsules::{Outside, Supplier};
 use althing_client::Keystore;
-use althing_context::RunningNode;
+use althing_context::{ClosedBy, Closure, RunningNode};
 use althing_installer::Catalog;
 use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Error, PublicKey, Result, prefix};
@@ -118,6 +119,14 @@ impl Node {
             let prefixes = prefixes.iter().map(|it| prefix::read(it).map(String::into_bytes));
             options.light = light.then(|| prefixes.collect::<Result<Vec<_>>>()).transpose()?;
         }
+        let closed_by = closed::reason(&data_dir::realm(&dir))?;
+        if let Some(identity) =
+            options.identity.as_mut().filter(|_| closed_by == Some(ClosedBy::Drill))
+        {
+            // The real members must never hear of a drill, or they would take it for another history.
+            identity.listen = None;
+            options.probes_former_members = false;
+        }
         let callers = Arc::new(callers);
         let opening = Opening::begin(options).await?;
         if let Some(observer) = &observer {
@@ -129,8 +138,17 @@ impl Node {
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
         let on_network = reach.listener(&settings, address, s3_address);
         let site = site(&settings, &reach, address);
-        let features =
-            NodeFeatures::new(&config, &realm, secret, supplier, on_network, site, catalog).await?;
+        let closure = Closure::new(closed_by);
+        let parts = Parts {
+            secret,
+            supplier,
+            callers: Arc::clone(&callers),
+            closure,
+            listener: on_network,
+            site,
+            catalog,
+        };
+        let features = NodeFeatures::new(&config, &realm, parts).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
         let host = Host::new(realm, callers, settings, features, (key, reach), observer, more)?;
         host.features.passwords.attach(Arc::<Host>::downgrade(&host));
@@ -219,18 +237,6 @@ impl Node {
         }
     }
 
-    /// Returns the commands that add the grants an older realm lacks for capsules and for this node's plugin readings.
-    /// Empty if none are missing.
-    pub fn missing_grants(&self) -> Vec<String> {
-        let mut commands =
-            althing_context::access::missing_grants(&self.host.realm, &self.host.node);
-        if self.host.features.drivers.is_some() || self.host.features.spokes.hub().is_some() {
-            commands.extend(althing_readings::missing_grants(&self.host.realm, &self.host.node));
-            commands.extend(althing_spokes::missing_grants(&self.host.realm, &self.host.node));
-        }
-        commands
-    }
-
     /// Waits until the realm stops by itself, and returns the reason. It then accepts no writes until the cause is
     /// fixed and the node is restarted.
     pub async fn failed(&self) -> Error {
@@ -240,7 +246,7 @@ impl Node {
                     "realm: stopped: {reason}; fix the cause, then start the node again"
                 ));
             }
-            tokio::time::sleep(STOPPED_CHECK).await;
+            self.host.realm.pause(STOPPED_CHECK).await;
         }
     }
 

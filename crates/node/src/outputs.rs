@@ -39,9 +39,6 @@ pub mod house {
     };
 
     pub use althing_realm::{Comparison, Fork, ForkSide};
-
-    /// The earlier name of [`Problem`].
-    pub type Need = Problem;
 }
 
 /// Outputs of `device.list`, `board.fault` and `plugin.page`.
@@ -54,15 +51,14 @@ pub mod devices {
 pub mod spokes {
     pub use althing_spokes::{
         CommandShown, CommandState, Commands, Link, LinkState, Refused, Sent, SpokeList,
-        SpokeList as Standing, SpokeShown, Target,
+        SpokeShown, Target,
     };
 }
 
 /// Outputs of `readings.*`.
 pub mod readings {
     pub use althing_readings::{
-        HistoryOutput, Imported, Keep, KeepOutput, KeepOutput as Kept, QualityShown, Reading,
-        Readings,
+        HistoryOutput, Imported, Keep, KeepOutput, QualityShown, Reading, Readings,
     };
 }
 
@@ -70,6 +66,6 @@ pub mod readings {
 pub mod alarms {
     pub use althing_alarms::{
         AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
-        Blocker, Blocker as Hindrance, DeliveryShown, DeliveryState, INSTALL,
+        DeliveryShown, DeliveryState,
     };
 }

@@ -21,9 +21,8 @@ pub struct Pong {
     pub text: String,
     /// The public key whose grants apply to the caller.
     pub key: String,
-    /// The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub version: Option<String>,
+    /// The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`.
+    pub version: String,
 }
 
 pub(crate) fn operation() -> Operation {
@@ -33,7 +32,7 @@ pub(crate) fn operation() -> Operation {
         GrantTemplate::none(),
         |_: &Ping| Ok(None::<RequiredGrant>),
         |context: Context, Ping { text }| async move {
-            let version = Some(Build::current().to_semver());
+            let version = Build::current().to_semver();
             Ok(Pong { text, key: context.caller.key.to_string(), version })
         },
     )

@@ -43,14 +43,29 @@ impl Plugins {
         let options = options(dir, settings, realm, secret).await?;
         let plugins = features.try_add(|node| {
             let drivers = options.map(|options| start(&node, options)).transpose()?;
-            Ok(Arc::new(Self {
-                drivers,
-                member: realm.me(),
-                dir: dir.to_owned(),
-                settings: Arc::new(settings.clone()),
-            }))
+            Ok(Self::new(drivers, dir, settings, realm))
         })?;
         Ok(plugins.drivers.clone())
+    }
+
+    /// Like [`Self::add`], but starts no plugin.
+    pub(crate) fn add_idle(
+        features: &mut Features,
+        dir: &Path,
+        settings: &Settings,
+        realm: &Realm,
+    ) -> Option<Arc<Drivers>> {
+        features.add(|_| Self::new(None, dir, settings, realm)).drivers.clone()
+    }
+
+    fn new(
+        drivers: Option<Arc<Drivers>>,
+        dir: &Path,
+        settings: &Settings,
+        realm: &Realm,
+    ) -> Arc<Self> {
+        let settings = Arc::new(settings.clone());
+        Arc::new(Self { drivers, member: realm.me(), dir: dir.to_owned(), settings })
     }
 }
 
@@ -135,7 +150,11 @@ fn start(node: &NodeContext, options: Options) -> Result<Arc<Drivers>> {
             );
         }
     })?;
-    node.spawn("recording the readings", record(recorder, measured));
+    let parts = Arc::new(tokio::sync::Mutex::new((recorder, measured)));
+    node.spawn("recording the readings", &parts, async |parts| {
+        let (recorder, measured) = &mut *parts.lock().await;
+        record(recorder, measured).await;
+    });
     Ok(Arc::new(drivers))
 }
 
@@ -150,7 +169,7 @@ pub fn allow_plugin(dir: &Path, denials: &[Denial]) -> Result<()> {
 }
 
 /// Records each cycle's measurements until the plugins stop.
-async fn record(recorder: Recorder, mut measured: mpsc::Receiver<Vec<Measurement>>) {
+async fn record(recorder: &Recorder, measured: &mut mpsc::Receiver<Vec<Measurement>>) {
     let mut was_told = None;
     let mut refused = Ok(());
     while let Some(cycle) = measured.recv().await {

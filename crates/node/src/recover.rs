@@ -2,12 +2,14 @@
 //! review exactly what would be lost before committing, and a crash changes nothing.
 
 use crate::callers::LOCAL;
+use crate::closed;
 use crate::config::Config;
-use crate::data_dir::{self, Lock};
+use crate::data_dir::{self, Lock, swap};
 use crate::node::realm_options;
-use crate::restore::{access::RestoredAccess, remove_leftover, swap};
+use crate::restore::{access::RestoredAccess, remove_leftover};
 use althing_capsules::Supplier;
 use althing_client::Keystore;
+use althing_context::ClosedBy;
 use althing_protocol::{Error, Result};
 use althing_realm::{Opening, Options, Rebuild, Survived, blocking};
 use futures::future::BoxFuture;
@@ -15,6 +17,8 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// Names the folder of the old realm.
+const WHY: &str = "recover";
 /// Realm folders with immutable files, which the old and new realms share.
 const SHARED: [&str; 3] = ["blobs", "cache", "snapshots"];
 /// Realm folders that hold only temporary files and are not copied.
@@ -60,9 +64,9 @@ impl Recovery {
     /// Replaces the old realm with the new one. Returns the folder that the old realm was moved to.
     ///
     /// # Errors
-    /// On a disk error, in which case the old realm is left in place.
+    /// On a disk error. The directory then has the old realm, or gets the new one when it is next used.
     pub fn commit(&self) -> Result<PathBuf> {
-        swap(&self.building.data, &self.building.realm, "recover")
+        swap::swap(&self.building.data, &self.building.realm, WHY)
     }
 }
 
@@ -77,6 +81,8 @@ async fn prepare(config: Config) -> Result<Recovery> {
     let saved = snapshot.clone();
     let access = blocking(move || access_in(&saved)).await?;
     data_dir::remove(&snapshot)?;
+    closed::mark(&building.realm, ClosedBy::Restore)?;
+    swap::rehearse(&building.data, WHY)?;
     Ok(Recovery { survived, incomplete, access, building })
 }
 
@@ -119,7 +125,7 @@ pub(crate) async fn open_copy(
 }
 
 /// Copies a folder of a realm durably. If `is_shared`, files are hard-linked where the file system allows it.
-fn copy(from: &Path, to: &Path, is_shared: bool) -> io::Result<()> {
+pub(crate) fn copy(from: &Path, to: &Path, is_shared: bool) -> io::Result<()> {
     fs::create_dir(to)?;
     for entry in fs::read_dir(from)? {
         let name = entry?.file_name();

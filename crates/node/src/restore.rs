@@ -6,20 +6,22 @@ pub(crate) mod rollback;
 mod settings;
 
 use crate::config::{Config, Overrides};
-use crate::data_dir::{self, Lock, sync};
-use crate::{init::build_machine, is_vacant, make_directory, scratch_dir};
+use crate::data_dir::{self, Lock, swap};
+use crate::{closed, init::build_machine, is_vacant, make_directory, replaced, scratch_dir};
+use althing_context::ClosedBy;
 use althing_protocol::{Error, Result};
 use althing_realm::{
     FormerMember, Options, Owner, Realm, Restoration, RestoredSnapshot, RollCall, blocking,
 };
 use rollback::Rollback;
-use rustix::fs::{CWD, RenameFlags, renameat_with};
-use rustix::io::Errno;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Temporary name of the realm folder during a restore.
 const RESTORING: &str = "realm.restoring";
+
+/// Names the folder of the old realm.
+const WHY: &str = "restore";
 
 /// What a restore is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +35,11 @@ pub enum Purpose {
 }
 
 impl Purpose {
+    /// Marks the realm that was built in `folder` as closed. Blocks.
+    fn close(self, folder: &Path) -> Result<()> {
+        closed::mark(folder, if self == Self::Drill { ClosedBy::Drill } else { ClosedBy::Restore })
+    }
+
     /// For a real restore, checks that the realm is no longer running. Blocks.
     fn check(self, members: &RollCall) -> Result<()> {
         if self == Self::Real { members.check_realm_is_lost() } else { Ok(()) }
@@ -113,7 +120,11 @@ async fn finish(
     let data = dir.to_owned();
     let realm = Realm::of_snapshot(file)?;
     let index = snapshot.index;
-    let rollback = blocking(move || Rollback::finish(&data, &folder, realm, index)).await?;
+    let rollback = blocking(move || {
+        let rollback = Rollback::finish(&data, &folder, realm, index)?;
+        purpose.close(&folder).map(|()| rollback)
+    })
+    .await?;
     let options = Config::load(dir, &Overrides::from_environment())?.settings.for_capsules(dir)?;
     let incomplete = althing_capsules::incomplete(&options, file, member).await?;
     Ok(Restored { snapshot, previous: None, is_elsewhere, incomplete, former, rollback })
@@ -131,69 +142,24 @@ async fn replace(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> 
     // Replacing a used realm with a different one would be a mistake.
     let is_unused = !realm.join("log").exists();
     let is_own = !is_unused || Realm::found_in(&realm)? == Some(Realm::of_snapshot(file)?);
-    let replaced = is_own.then_some(realm.as_path());
-    let restore = Realm::restore(options, file, replaced, Some(backup::owner(dir)?));
+    let own = is_own.then_some(realm.as_path());
+    let restore = Realm::restore(options, file, own, Some(backup::owner(dir)?));
     let restored = finish(dir, building.clone(), file, purpose, restore).await;
     if purpose == Purpose::DryRun || restored.is_err() {
         remove_leftover(&building)?;
+        swap::rehearse(dir, WHY)?;
         return restored;
     }
-    let previous = Some(swap(dir, &building, "restore")?);
+    let previous = Some(put_in_place(dir, &building)?);
     restored.map(|restored| Restored { previous, ..restored })
 }
 
-/// Swaps the realm in `building` into `dir`, moving the old one to `realm.before-WHY-N`.
-pub(crate) fn swap(dir: &Path, building: &Path, why: &str) -> Result<PathBuf> {
-    let realm = data_dir::realm(dir);
-    let previous = free_name(dir, why)?;
-    fs::rename(building, &previous).map_err(data_dir::failed("rename", building))?;
-    // An atomic exchange: the path always holds a complete realm, and the old realm never has a name that a later
-    // restore would remove.
-    if let Err(error) = renameat_with(CWD, &previous, CWD, &realm, RenameFlags::EXCHANGE) {
-        // `previous` still holds the restored realm, which must not be mistaken for the old one.
-        remove_leftover(&previous)?;
-        return Err(not_replaced(&realm, error));
-    }
-    sync(dir).map(|()| previous)
-}
-
-/// Directories cannot be hard-linked, so without an atomic exchange there is no crash-safe way to replace the realm.
-fn not_replaced(realm: &Path, error: Errno) -> Error {
-    if [Errno::INVAL, Errno::NOSYS, Errno::OPNOTSUPP].contains(&error) {
-        return Error::unavailable(format!(
-            "{}: its file system cannot exchange two directories in one step, so nothing was \
-             changed; move the data directory to one that can, such as ext4, XFS, Btrfs or tmpfs, \
-             and restore it there",
-            realm.display()
-        ));
-    }
-    data_dir::failed("replace", realm)(error.into())
+/// Swaps the realm in `building` into `dir`. Returns where the old one is, whose files stay until they are salvaged.
+fn put_in_place(dir: &Path, building: &Path) -> Result<PathBuf> {
+    replaced::mark(&data_dir::realm(dir))?;
+    swap::swap(dir, building, WHY)
 }
 
 pub(crate) fn remove_leftover(dir: &Path) -> Result<()> {
     data_dir::unless_missing(fs::remove_dir_all(dir), "remove", dir).map(drop)
-}
-
-fn free_name(dir: &Path, why: &str) -> Result<PathBuf> {
-    let names = (1..1_000).map(|n| dir.join(format!("realm.before-{why}-{n}")));
-    names.into_iter().find(|name| !name.exists()).ok_or_else(|| {
-        Error::exhausted(format!(
-            "{}: holds too many old realm.before-* folders; remove those you do not need",
-            dir.display()
-        ))
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn error_explains_that_atomic_exchange_is_unsupported() {
-        let refused = |error| not_replaced(Path::new("/data/realm"), error).message;
-        for error in [Errno::INVAL, Errno::NOSYS, Errno::OPNOTSUPP] {
-            assert!(refused(error).contains("cannot exchange two directories"), "{error}");
-        }
-        assert!(refused(Errno::ACCESS).contains("cannot replace it"), "{}", refused(Errno::ACCESS));
-    }
 }

@@ -41,7 +41,7 @@ pub(crate) async fn check(
         return Ok(());
     }
     grants.extend(arguments(instructions, "grant").map(|grant| (u64::MAX, grant)));
-    let lacking = reservations(&grants, &revoked, realm.grants()?.1);
+    let lacking = reservations(&grants, &revoked, realm.log_time_us());
     let is_meant = |id: u64, prefix: &[u8]| {
         grants.iter().filter(|(_, other)| other.prefix == prefix).any(|(other_id, other)| {
             (other.method == OPENED && *other_id > id)
@@ -64,7 +64,8 @@ pub(crate) async fn check(
     )))
 }
 
-fn arguments<T: prost::Message + Default>(
+/// Decodes the arguments of the calls of `method` of `sys`.
+pub(crate) fn arguments<T: prost::Message + Default>(
     instructions: &[v1::Instruction],
     method: &'static str,
 ) -> impl Iterator<Item = T> {

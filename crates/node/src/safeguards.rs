@@ -1,19 +1,17 @@
 //! Extra safety steps that an operation's plan cannot include because they depend on the state. They run as the caller,
 //! so they cannot escalate permissions.
 
-mod roles;
-
-use crate::{revocation::is_for_reader, tokens};
+use crate::{revocation::is_for_reader, rights::Rights, tokens};
 use althing_extensions::visit_copies;
 use althing_operations::{
-    Context, Freshness,
-    api::{GRANT_ADD, GRANT_REVOKE, MEMBER_UNINVITE, ROLE_ADD},
+    Context, Effect,
+    api::GRANT_ADD,
     presets::{OWN_ROLE, ReadyMade},
+    sys::{AddInput, RevokeInput, RoleInput, UninviteInput},
 };
-use althing_protocol::{
-    PublicKey, RequiredGrant, Result, SYS, grant::reservations, sys, v1::Grant,
-};
-use althing_realm::{Realm, blocking_with};
+use althing_protocol::{PublicKey, RequiredGrant, Result, SYS, sys};
+use althing_realm::Realm;
+use serde::Deserialize as _;
 use serde_json::Value;
 use std::sync::Arc;
 
@@ -34,23 +32,27 @@ pub(crate) enum Safeguard {
 }
 
 impl Safeguard {
-    /// Returns the safeguard for a call, or `None` if it needs none or its input is invalid.
-    pub(crate) fn of(operation: &str, input: &Value) -> Option<Self> {
-        if operation == GRANT_REVOKE.name() {
-            input["id"].as_u64().map(Self::Revocation)
-        } else if operation == GRANT_ADD.name() {
-            let is_mark = input["program"] == SYS && input["method"] == OWN_ROLE;
-            let role = ReadyMade::of_subject(input["subject"].as_str()?).filter(|_| !is_mark);
-            let is_expiring_reservation =
-                input["exclusive"] == true && input["expires_us"].as_u64() > Some(0);
-            Some(Self::NewRight { role, is_expiring_reservation })
-        } else if operation == ROLE_ADD.name() {
-            let role = ReadyMade::named(input["role"].as_str()?);
-            Some(Self::NewRight { role, is_expiring_reservation: false })
-        } else if operation == MEMBER_UNINVITE.name() {
-            input["invite"].as_str()?.parse().ok().map(Self::Withdrawal)
-        } else {
-            None
+    /// Returns the safeguard for a call with this `effect`, or `None` if it needs none or its input is invalid.
+    pub(crate) fn of(effect: Effect, input: &Value) -> Option<Self> {
+        match effect {
+            Effect::RevokesGrant => {
+                Some(Self::Revocation(RevokeInput::deserialize(input).ok()?.id))
+            }
+            Effect::AddsGrant => {
+                let grant = AddInput::deserialize(input).ok()?;
+                let is_mark = grant.program == SYS && grant.method == OWN_ROLE;
+                let role = ReadyMade::of_subject(&grant.subject).filter(|_| !is_mark);
+                let is_expiring_reservation = grant.exclusive && grant.expires_us > 0;
+                Some(Self::NewRight { role, is_expiring_reservation })
+            }
+            Effect::GivesRole => {
+                let role = ReadyMade::named(&RoleInput::deserialize(input).ok()?.role);
+                Some(Self::NewRight { role, is_expiring_reservation: false })
+            }
+            Effect::WithdrawsInvitation => {
+                UninviteInput::deserialize(input).ok()?.invite.parse().ok().map(Self::Withdrawal)
+            }
+            Effect::RemovesMember | Effect::RotatesRealmKeys => None,
         }
     }
 
@@ -67,19 +69,21 @@ impl Safeguard {
                 // A caller with only the revoke permission must still be able to lock out a stolen key.
                 if may("revoke").await && may("grant").await {
                     keep_private(realm, context, id).await?;
-                    note = roles::keep_narrow(realm, context, id).await?;
+                    note = keep_narrow(realm, context, id).await?;
                 }
                 // The copies go first, so that repeating an interrupted call completes it.
                 if may("revoke").await {
-                    let grants = current_grants(realm).await?;
-                    let copies = visit_copies(&grants, id, realm.grants()?.1);
+                    let rights = Rights::current(realm).await?;
+                    let copies = visit_copies(&rights.grants, id, rights.now_us);
                     context.submit_each(copies.into_iter().map(sys::revoke).collect()).await?;
                 }
                 Ok(with_note(operation.await?, note))
             }
             Self::NewRight { role, is_expiring_reservation } => {
                 let preset = match role {
-                    Some(role) if may("grant").await => roles::preset_due(realm, role).await?,
+                    Some(role) if may("grant").await => {
+                        Rights::current(realm).await?.preset_due(role)
+                    }
                     _ => None,
                 };
                 // The operation goes first, so that a refused one changes nothing.
@@ -107,17 +111,19 @@ fn with_note(mut output: Value, note: Option<String>) -> Value {
     output
 }
 
-async fn current_grants(realm: &Arc<Realm>) -> Result<Vec<(u64, Grant)>> {
-    let view = realm.view(Freshness::Linearizable).await?;
-    blocking_with(realm, move |realm| realm.grant_list(&view)).await
-}
-
 /// Reserves the folder that grant `id` makes private. Revoking the reservation makes the folder accessible again.
 async fn keep_private(realm: &Arc<Realm>, context: &Context, id: u64) -> Result<()> {
-    let grants = current_grants(realm).await?;
-    if !grants.iter().any(|(its, grant)| *its == id && is_for_reader(grant)) {
+    let rights = Rights::current(realm).await?;
+    if !rights.grants.iter().any(|(its, grant)| *its == id && is_for_reader(grant)) {
         return Ok(());
     }
-    let lacking = reservations(&grants, &[id], realm.grants()?.1);
-    context.submit_each(lacking.iter().map(sys::grant).collect()).await
+    context.submit_each(rights.reserving(&[id])).await
+}
+
+/// Marks the ready-made role that revoking grant `id` narrows. Returns a note if it did.
+async fn keep_narrow(realm: &Arc<Realm>, context: &Context, id: u64) -> Result<Option<String>> {
+    let grants = Rights::current(realm).await?.grants;
+    let Some(mark) = ReadyMade::on_revocation(&grants, id) else { return Ok(None) };
+    // A full grant table must not prevent a revocation.
+    Ok(context.submit_each(mark.instructions).await.is_ok().then_some(mark.note))
 }

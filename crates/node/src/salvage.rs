@@ -5,13 +5,18 @@ use crate::{
     LastWrites,
     config::{Config, Overrides},
     data_dir,
-    recover::{Building, open_copy},
+    node::realm_options,
+    recover::{copy, open_copy},
+    replaced,
 };
 use althing_capsules::{Capsules, Change, Stranded, path::UNSALVAGED};
 use althing_protocol::{PublicKey, Result, is_prefix};
-use althing_realm::{GrantTable, Replayed, View, access::is_private, blocking, kv};
+use althing_realm::{GrantTable, Opening, Options, Replayed, View, access::Privacy, blocking, kv};
 use futures::future::BoxFuture;
-use std::{ops::ControlFlow, path::PathBuf};
+use std::{
+    ops::ControlFlow,
+    path::{Path, PathBuf},
+};
 
 /// If `member` has forked, stores a reminder about its writes that persists after its removal.
 pub(crate) async fn remind(capsules: &Capsules, member: u64) -> Result<()> {
@@ -31,7 +36,8 @@ pub struct Salvage {
     /// The node's state after replaying the rest of its log.
     pub replayed: Replayed,
     dir: PathBuf,
-    _copy: Building,
+    /// Removes the copy of the realm when it is dropped.
+    _copy: Box<dyn Send + Sync>,
 }
 
 impl Salvage {
@@ -47,8 +53,44 @@ impl Salvage {
     /// `unavailable` while its node runs; disk errors.
     pub fn open(dir: PathBuf) -> BoxFuture<'static, Result<Self>> {
         Box::pin(async move {
-            let (_copy, opening) = open_copy(&Config::load(&dir, &Overrides::default())?).await?;
-            Ok(Self { replayed: blocking(|| opening.replay_all()).await?, dir, _copy })
+            let (copy, opening) = open_copy(&Config::load(&dir, &Overrides::default())?).await?;
+            Ok(Self {
+                replayed: blocking(|| opening.replay_all()).await?,
+                dir,
+                _copy: Box::new(copy),
+            })
+        })
+    }
+
+    /// Lists the realms in the data directory `dir` that a restore has replaced, and whose files are still kept.
+    ///
+    /// # Errors
+    /// If the directory cannot be read.
+    pub fn replaced(dir: &Path) -> Result<Vec<PathBuf>> {
+        Ok(replaced::marks(dir)?.iter().map(|mark| mark.with_file_name("")).collect())
+    }
+
+    /// Opens one of the [`replaced`](Self::replaced) realms of `dir`, whose node may be running.
+    ///
+    /// # Errors
+    /// If that realm is damaged; disk errors.
+    pub fn open_replaced(dir: PathBuf, realm: PathBuf) -> BoxFuture<'static, Result<Self>> {
+        Box::pin(async move {
+            let settings = Config::load(&dir, &Overrides::default())?.settings;
+            let scratch = tempfile::tempdir_in(&dir).map_err(data_dir::failed("write", &dir))?;
+            let options = Options {
+                dir: scratch.path().join("realm"),
+                ..realm_options(&dir, &settings, None)?
+            };
+            let to = options.dir.clone();
+            blocking(move || copy(&realm, &to, false).map_err(data_dir::failed("copy", &realm)))
+                .await?;
+            let opening = Opening::begin(options).await?;
+            Ok(Self {
+                replayed: blocking(|| opening.replay_all()).await?,
+                dir,
+                _copy: Box::new(scratch),
+            })
         })
     }
 
@@ -65,7 +107,7 @@ impl Salvage {
 
     /// Whether `path` is private on this side.
     pub fn is_private(&self, path: &str) -> bool {
-        is_private(&self.replayed.grants, path.as_bytes(), self.last_us())
+        Privacy::of(&self.replayed.grants, self.last_us()).is_private(path.as_bytes())
     }
 
     fn last_us(&self) -> u64 {
@@ -78,7 +120,8 @@ impl Salvage {
         let mut writes = LastWrites::read_with(&self.dir, &self.replayed.realm, pending)?;
         // Their folder may be private only on this side of the split.
         for it in &mut writes.stranded {
-            it.is_private |= is_private(&self.replayed.grants, &it.path, self.last_us());
+            it.is_private |=
+                Privacy::of(&self.replayed.grants, self.last_us()).is_private(&it.path);
         }
         Ok(writes)
     }

@@ -1,4 +1,4 @@
-//! Lets device passwords act with the keys of this node's callers.
+//! Lets device passwords act for this node's callers.
 
 use crate::{callers::LOCAL, host::Host};
 use althing_operations::Caller;
@@ -6,12 +6,10 @@ use althing_protocol::{SecretKey, TOKEN_ROLE};
 use althing_webdav::Signers;
 
 impl Signers for Host {
-    fn key_of(&self, caller: &Caller) -> Option<SecretKey> {
+    fn is_known_everywhere(&self, caller: &Caller) -> bool {
         // This node's other tokens end without a trace in the realm. `local` ends only with its grants.
-        if caller.name == LOCAL {
-            return self.callers.secret(caller).ok();
-        }
-        self.visitors.secret(caller).filter(|_| caller.name.starts_with(TOKEN_ROLE))
+        caller.name == LOCAL
+            || (caller.name.starts_with(TOKEN_ROLE) && self.visitors.secret(caller).is_some())
     }
 
     fn sign_in(&self, key: &SecretKey) -> bool {

@@ -1,7 +1,8 @@
 //! Operations on titles: user-assigned display names for devices, series, automations and people.
 
 use crate::rooms::{self, RoomInput};
-use crate::{api, names};
+use crate::{api, names, people};
+use althing_capsules::Capsules;
 use althing_context::titles::{self, TITLES_MAX, TitleKind};
 use althing_context::{Feature, NodeContext, words::quoted};
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, Requirement, text, with};
@@ -48,6 +49,7 @@ pub(crate) type EditGrant = fn(&str) -> Result<RequiredGrant>;
 
 pub(crate) struct TitleStore {
     pub(crate) node: NodeContext,
+    pub(crate) capsules: Arc<Capsules>,
     pub(crate) automation_grant: EditGrant,
 }
 
@@ -134,6 +136,9 @@ async fn set(store: Arc<TitleStore>, _: Context, input: TitleInput) -> Result<No
     let id = id.to_ascii_lowercase();
     let title = title.trim();
     titles::check(title)?;
+    if kind == TitleKind::Person && !title.is_empty() {
+        people::check_name_is_free(&store.capsules, title, Some(id.parse()?)).await?;
+    }
     let all = store.node.read(Freshness::Linearizable, move |view| kind.list(view)).await?;
     let exists = all.contains_key(&id);
     if !exists && all.len() >= TITLES_MAX {

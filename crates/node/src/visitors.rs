@@ -2,11 +2,12 @@
 //!
 //! These tokens are not stored. Each node derives the caller's key from the token's secret, and the realm holds the
 //! key's grants. A token is therefore valid while its key is in the grant table, and is revoked on all nodes at once.
+//! The key of a person's device is valid while neither it nor its person has ended.
 
 use althing_operations::Caller;
 use althing_protocol::{
     AccessToken, BEARER_PREFIX, Error, PublicKey, SecretKey, TOKEN_ROLE, TokenRole,
-    released::{self, Holder},
+    phrases::{self, Holder},
 };
 use althing_realm::{GrantTable, Realm};
 use parking_lot::Mutex;
@@ -23,7 +24,7 @@ pub(crate) struct Visitors(Mutex<Keys>);
 /// so the suggested command fails instead of reviving the token.
 pub(crate) fn by_name(caller: &Caller, refusal: Error) -> Error {
     match caller.name.strip_prefix(TOKEN_ROLE) {
-        Some(name) => released::naming_holder(refusal, &caller.key, Holder::Token(name)),
+        Some(name) => phrases::naming_holder(refusal, &caller.key, Holder::Token(name)),
         None => refusal,
     }
 }
@@ -50,7 +51,16 @@ fn grants_naming(realm: &Realm, key: &PublicKey) -> Option<Arc<GrantTable>> {
     grants.names(key, now_us).then_some(grants)
 }
 
-fn name_in(role: &str) -> Option<&str> {
+/// Returns the caller for which `signer` signs, with the grants, unless one of the two has ended.
+fn caller_of(realm: &Realm, signer: PublicKey) -> Option<(Caller, Arc<GrantTable>)> {
+    let (stored, now_us) = realm.grants().ok()?;
+    let key = stored.is_signed_in(&signer, now_us).then(|| stored.person_of(&signer))?;
+    let grants = grants_naming(realm, &key)?;
+    let device = (signer != key).then_some(signer);
+    Some((Caller { key, name: caller_name(&grants, &key), device }, grants))
+}
+
+pub(crate) fn name_in(role: &str) -> Option<&str> {
     match TokenRole::parse(role)? {
         TokenRole::Name(name) => Some(name),
         TokenRole::End(_) => None,
@@ -84,18 +94,22 @@ impl Visitors {
         let known = self.0.lock().by_secret.get(&hash).copied();
         let fresh = known.is_none().then(|| AccessToken::key_of(secret));
         let key = known.or_else(|| fresh.as_ref().map(SecretKey::public))?;
-        let grants = grants_naming(realm, &key)?;
+        let (caller, grants) = caller_of(realm, key)?;
+        // Reads know no limits, so a limited device gets in only where its route applies them.
+        if grants.device(&key).is_some_and(|device| !device.is_full()) {
+            return None;
+        }
         if let Some(secret) = fresh {
             let mut keys = self.0.lock();
             keys.insert(secret);
             keys.by_secret.insert(hash, key);
         }
-        Some(Caller { key, name: caller_name(&grants, &key) })
+        Some(caller)
     }
 
-    /// Caches a key that a device password has unlocked. Returns false if it is not in the grant table.
+    /// Caches the key of a device password. Returns false if it has ended.
     pub(crate) fn sign_in(&self, realm: &Realm, secret: &SecretKey) -> bool {
-        let is_valid = grants_naming(realm, &secret.public()).is_some();
+        let is_valid = caller_of(realm, secret.public()).is_some();
         if is_valid {
             self.0.lock().insert(secret.clone());
         }
@@ -104,14 +118,14 @@ impl Visitors {
 
     /// Returns whether `caller` has a realm-wide token that is still valid.
     pub(crate) fn knows(&self, realm: &Realm, caller: &Caller) -> bool {
-        let is_here = self.0.lock().secrets.contains_key(&caller.key);
-        let Some(grants) = grants_naming(realm, &caller.key) else { return false };
+        let is_here = self.0.lock().secrets.contains_key(&caller.signer());
+        let Some((current, _)) = caller_of(realm, caller.signer()) else { return false };
         // A download URL may have been issued by another member, so this node may never have seen the token.
-        is_here || caller.name == caller_name(&grants, &caller.key)
+        current.key == caller.key && (is_here || caller.name == current.name)
     }
 
     /// Returns the signing key for `caller`.
     pub(crate) fn secret(&self, caller: &Caller) -> Option<SecretKey> {
-        self.0.lock().secrets.get(&caller.key).cloned()
+        self.0.lock().secrets.get(&caller.signer()).cloned()
     }
 }

@@ -5,12 +5,12 @@
 
 use crate::{callers, config::Settings, data_dir, labels, names};
 use althing_client::{Endpoint, Token};
-use althing_context::{NodeContext, note_error, note_state};
+use althing_context::{Closure, NodeContext, note_error, note_state};
 use althing_jobs::{Labels, Worker, WorkerState};
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, Kind, PublicKey, Result, SecretKey};
 use althing_realm::Realm;
 use std::{fs, path::Path, sync::Arc, time::Duration};
-use tokio::sync::{oneshot, watch};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
@@ -21,7 +21,8 @@ const LABELS_CHECK_EVERY: Duration = Duration::from_secs(2);
 /// Handle to a running worker.
 pub(crate) struct Working {
     stop: CancellationToken,
-    stopped: oneshot::Receiver<()>,
+    stopped: CancellationToken,
+    closure: Closure,
 }
 
 /// Loads the worker's key from the data directory `dir`, creating it on first use.
@@ -64,29 +65,34 @@ impl Working {
     pub(crate) fn start(worker: Worker, node: &NodeContext) -> Self {
         worker.describe().iter().for_each(|line| tracing::info!("{line}"));
         let stop = CancellationToken::new();
-        let (labels, machine) = watch::channel(Labels::new());
-        let reporting = report_state(worker.standing(), worker.key());
-        let work = worker.run(machine, stop.clone());
-        let realm = Arc::clone(&node.realm);
-        let member = node.key.public().to_string();
-        let (done, stopped) = oneshot::channel();
-        node.spawn("running jobs", async move {
-            tokio::select! {
-                () = work => {}
-                () = reporting => {}
-                () = follow_labels(&realm, &member, &labels) => {}
-            }
-            let _ = done.send(());
+        let (realm, member) = (Arc::clone(&node.realm), node.key.public().to_string());
+        let stopped = CancellationToken::new();
+        // The guard is dropped with the task, so that `stop` also returns if the feature has stopped.
+        let (stopping, ended) = (stop.clone(), stopped.clone().drop_guard());
+        node.spawn("running jobs", &Arc::new(worker), move |worker| {
+            let _ended = &ended;
+            run(worker, Arc::clone(&realm), member.clone(), stopping.clone())
         });
-        Self { stop, stopped }
+        Self { stop, stopped, closure: node.closure.clone() }
     }
 
     /// Stops the worker and releases its jobs. The node must still be serving.
     pub(crate) async fn stop(self) {
         self.stop.cancel();
-        if self.stopped.await.is_err() {
-            tracing::error!("the worker had crashed");
+        // In a closed realm, it has never started.
+        if self.closure.closed_by().is_none() {
+            self.stopped.cancelled().await;
         }
+    }
+}
+
+async fn run(worker: Arc<Worker>, realm: Arc<Realm>, member: String, stop: CancellationToken) {
+    let (labels, machine) = watch::channel(Labels::new());
+    let reporting = report_state(worker.standing(), worker.key());
+    tokio::select! {
+        () = worker.run(machine, stop) => {}
+        () = reporting => {}
+        () = follow_labels(&realm, &member, &labels) => {}
     }
 }
 

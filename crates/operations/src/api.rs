@@ -52,9 +52,8 @@ pub const MEMBER_UNINVITE: Op<sys::UninviteInput, Done> = Op::new("action:member
 /// Changes a member.
 pub const MEMBER_SET: Op<sys::SetInput, Done> = Op::new("action:member.set.v1");
 /// Removes a member.
-pub const MEMBER_REMOVE: Op<sys::RemoveInput, Done> = Op::new("action:member.remove.v1");
-/// Like [`MEMBER_REMOVE`], but with every input field.
-pub const MEMBER_REMOVAL: Op<sys::RemovalInput, Done> = Op::new(MEMBER_REMOVE.name());
+pub const MEMBER_REMOVE: Op<sys::RemoveInput, sys::MemberRemoved> =
+    Op::new("action:member.remove.v1");
 /// Raises the semantics version.
 pub const SEMANTICS_RAISE: Op<sys::SwitchInput, Done> = Op::new("action:semantics.raise.v1");
 /// Runs instructions in one entry.

@@ -1,7 +1,7 @@
 //! The context of an operation: caller, read freshness and authorisation.
 
+pub use althing_protocol::RequiredGrant;
 use althing_protocol::{Error, Kind, PublicKey, Result, v1};
-pub use althing_protocol::{Need, RequiredGrant};
 use futures::future::BoxFuture;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,20 @@ pub struct Caller {
     pub key: PublicKey,
     /// The caller's name on this node.
     pub name: String,
+    /// The key of the device that calls for `key`, unless that is the first one.
+    pub device: Option<PublicKey>,
+}
+
+impl Caller {
+    /// A caller that signs with `key` itself.
+    pub fn new(key: PublicKey, name: impl Into<String>) -> Self {
+        Self { key, name: name.into(), device: None }
+    }
+
+    /// The key that signs for this caller.
+    pub fn signer(&self) -> PublicKey {
+        self.device.unwrap_or(self.key)
+    }
 }
 
 /// How fresh a read is.
@@ -63,6 +77,19 @@ pub trait Authority: Send + Sync {
     /// `denied`, with the missing grant and the command to add it.
     fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()>;
 
+    /// Checks that the token of `caller` has not ended.
+    ///
+    /// # Errors
+    /// `denied`.
+    fn check_caller(&self, _caller: &Caller) -> Result<()> {
+        Ok(())
+    }
+
+    /// Returns whether `caller` is the machine's own, `local`, which can read the node's key anyway.
+    fn is_local(&self, _caller: &Caller) -> bool {
+        false
+    }
+
     /// Returns whether `caller` is exempt from `need` because it can read the node's disk anyway.
     fn exempts(&self, _caller: &Caller, _need: &RequiredGrant) -> bool {
         false
@@ -100,13 +127,23 @@ impl Context {
     /// Checks that the caller holds a grant for `need`. A lagging node catches up to the requested freshness before
     /// denying access.
     pub async fn allow(&self, need: &RequiredGrant) -> Result<()> {
-        match self.authority.allow(&self.caller, need) {
+        match self.allow_now(need) {
             Err(error) if error.kind == Kind::Denied && self.read != Freshness::Local => {
                 self.authority.reach(self.read).await?;
-                self.authority.allow(&self.caller, need)
+                self.allow_now(need)
             }
             allowed => allowed,
         }
+    }
+
+    /// Like [`Self::allow`], but goes by the grants that this node has now.
+    pub fn allow_now(&self, need: &RequiredGrant) -> Result<()> {
+        self.authority.allow(&self.caller, need)
+    }
+
+    /// Whether [`Self::allow_now`] succeeds.
+    pub fn may(&self, need: &RequiredGrant) -> bool {
+        self.allow_now(need).is_ok()
     }
 
     /// Submits `steps` as the caller, one entry each, stopping at the first failure.

@@ -1,5 +1,7 @@
 //! Operation metadata in the registry.
 
+use crate::presets::ON_KEYS;
+use althing_protocol::SYS;
 use schemars::{JsonSchema, Schema, SchemaGenerator, generate::SchemaSettings};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -17,7 +19,7 @@ pub enum OperationKind {
 
 /// The grant that an operation requires, for display. A name in braces is a field of the input.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-// Released clients know this type as `GrantNeeded`.
+// The generated clients know the type by this name.
 #[schemars(rename = "GrantNeeded")]
 pub struct GrantTemplate {
     /// The program, as `sys` or `{program}`; empty when no grant is needed.
@@ -116,6 +118,28 @@ pub struct Descriptors {
 impl Descriptors {
     /// Name of the operation that returns this type.
     pub const LIST: &str = crate::api::OPERATION_LIST.name();
+}
+
+/// Describes the first of a grant's `methods` that is nearly, but not quite, one that some of `operations` require. Only
+/// near matches count, because features check further methods.
+pub fn misspelt_method<'a>(
+    operations: impl IntoIterator<Item = &'a Descriptor>,
+    program: &str,
+    methods: &str,
+) -> Option<String> {
+    if ![SYS, "node"].contains(&program) {
+        return None;
+    }
+    let grants = operations.into_iter().map(|it| &it.grant).filter(|it| it.program == program);
+    let known = Vec::from_iter(grants.flat_map(GrantTemplate::methods));
+    let is_usual = |method: &str| method == "*" || (program == SYS && ON_KEYS.contains(&method));
+    let mut unknown = methods.split('|').filter(|it| !is_usual(it) && !known.contains(it));
+    unknown.find_map(|method| {
+        let is_near =
+            |it: &&&str| strsim::damerau_levenshtein(method, it) == 1 || it.starts_with(method);
+        let near = known.iter().find(is_near)?;
+        Some(format!("no operation requires {program}/{method}; did you mean {program}/{near}?"))
+    })
 }
 
 /// The schema for deserialising `T`. References are inlined, so it can be read from top to bottom.

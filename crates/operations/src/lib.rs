@@ -5,8 +5,8 @@
 //! [`Operation::render`], are pure, so a client with its own key can run them and sign the instructions itself. A
 //! *local action* changes only the node that runs it.
 //!
-//! Grants: queries and local actions are checked here, through [`Authority::allow`], before they run, and queries
-//! again before they answer. The instructions of replicated actions are checked at the realm's intake and again when
+//! Grants: queries and local actions are checked here, through [`Authority::allow`], before they run. [`GrantCheck`]
+//! keeps that verdict current. The instructions of replicated actions are checked at the realm's intake and again when
 //! applied; the second check is authoritative.
 
 /// Converts between a JSON enum and its counterpart in the log: both ways, or one way with `=>`.
@@ -31,37 +31,41 @@ pub mod api;
 pub mod blob;
 mod context;
 mod descriptor;
+pub mod edit;
+mod gate;
 pub mod jobs;
 mod known;
 pub mod memory;
 mod name;
 mod op;
 mod operation;
+mod paths;
 pub mod presets;
 mod rate;
-mod recheck;
 mod registry;
 mod requirement;
 pub mod session;
 pub mod shown;
 pub mod sys;
 pub mod task;
+mod terms;
 pub mod text;
 pub mod uptime;
 
-pub use context::{Authority, Caller, Context, Freshness, Need, RequiredGrant};
-/// The former name of [`GrantTemplate`].
-pub use descriptor::GrantTemplate as GrantNeeded;
+pub use context::{Authority, Caller, Context, Freshness, RequiredGrant};
 pub use descriptor::{
-    AddType, Descriptor, Descriptors, GrantTemplate, OperationKind, input_schema,
+    AddType, Descriptor, Descriptors, GrantTemplate, OperationKind, input_schema, misspelt_method,
 };
+pub use gate::GrantCheck;
 pub use known::known_fields;
 pub use name::{is_unknown_to_node, unknown_operation};
 pub use op::Op;
 pub use operation::{Nothing, Operation, present, with};
+pub use paths::{Among, Paths};
 pub use rate::RateLimit;
 pub use registry::{Registry, RegistryError};
 pub use requirement::{Quantifier, Requirement, Scope};
+pub use terms::{Effect, Polls, Terms};
 
 /// All replicated actions, which are the operations that become instructions.
 pub fn actions() -> Vec<Operation> {

@@ -1,4 +1,11 @@
-//! Detects the memory available to this process, taking cgroup limits into account.
+//! Detects the memory available to this process, taking cgroup limits into account, and shares it among
+//! requests.
+
+mod budget;
+mod parking;
+
+pub use budget::{BUDGET, Budget, FREE_BYTES_MAX, Meter, Share};
+pub use parking::Parking;
 
 use std::{
     fs,

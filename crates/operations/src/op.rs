@@ -1,6 +1,6 @@
 //! Typed operation names.
 
-use crate::descriptor::input_schema;
+use crate::{descriptor::input_schema, edit::PARTIAL};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
@@ -93,7 +93,7 @@ fn drop_defaults(value: &mut Value, schema: &Value) {
         Value::Array(items) => {
             items.iter_mut().for_each(|item| drop_defaults(item, &schema["items"]));
         }
-        Value::Object(fields) => fields.retain(|name, value| {
+        Value::Object(fields) if schema.get(PARTIAL).is_none() => fields.retain(|name, value| {
             let field = &schema["properties"][name];
             // An untyped field accepts any JSON, so `null` is a real value there.
             let is_typed = ["type", "enum", "anyOf"].iter().any(|key| field.get(key).is_some());

@@ -1,16 +1,19 @@
 //! An operation's descriptor and handler.
 
 use crate::{
-    Context, Descriptor, GrantTemplate, Op, OperationKind, RequiredGrant, Requirement,
+    Context, Descriptor, Effect, GrantCheck, GrantTemplate, Op, OperationKind, Paths, Polls,
+    RequiredGrant, Requirement, Terms,
     descriptor::{input_schema, output_schema},
-    recheck::rechecked,
 };
-use althing_protocol::{Error, Kind, Result, limits, v1};
+use althing_protocol::{Error, Kind, Result, json::Shape, limits, v1};
 use futures::future::BoxFuture;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{fmt, sync::Arc};
+
+/// Room for the fields around the free-form JSON of an input.
+const SURROUNDING_BYTES_MAX: usize = 4 << 10;
 
 type Direct = Box<dyn Fn(Context, Value) -> BoxFuture<'static, Result<Value>> + Send + Sync>;
 type GrantForInput = Box<dyn Fn(Value) -> Result<Option<RequiredGrant>> + Send + Sync>;
@@ -26,6 +29,9 @@ enum Body {
 pub struct Operation {
     pub(crate) descriptor: Arc<Descriptor>,
     requirement: Requirement,
+    terms: Terms,
+    /// The limit on the free-form JSON in an input.
+    json_bytes_max: usize,
     body: Body,
 }
 
@@ -67,7 +73,9 @@ impl Operation {
                 encode(&run(context, input).await?)
             })
         });
-        Self { descriptor, requirement, body: Body::Direct(direct, needs) }
+        let body = Body::Direct(direct, needs);
+        let terms = Terms::new(GrantCheck::BeforeAnswer);
+        Self { descriptor, requirement, terms, json_bytes_max: limits::INSTRUCTION_BYTES_MAX, body }
     }
 
     /// Creates an action that affects only this node, never the realm. `need` works as in [`Self::query`].
@@ -86,6 +94,7 @@ impl Operation {
     {
         let mut action = Self::query::<I, N, O, F>(name, summary, grant, need, run);
         Arc::make_mut(&mut action.descriptor).kind = OperationKind::Action;
+        action.terms.check = GrantCheck::AfterCatchingUp;
         action
     }
 
@@ -134,8 +143,10 @@ impl Operation {
         let plan: Plan = Box::new(move |input| plan(decode(name, input)?));
         let render: Render = Box::new(move |outcomes| encode(&render(outcomes)?));
         Self {
+            json_bytes_max: limits::INSTRUCTION_BYTES_MAX,
             descriptor,
             requirement,
+            terms: Terms::new(GrantCheck::Once),
             body: Body::Replicated { plan, render, renders_failures: false },
         }
     }
@@ -154,9 +165,71 @@ impl Operation {
         self
     }
 
+    /// Declares the fields that hold paths of files.
+    pub fn paths(mut self, paths: impl Into<Paths>) -> Self {
+        self.terms.paths = Some(paths.into());
+        self
+    }
+
+    /// Declares that a local action works without a majority, because it looks after this machine, saves its data, or
+    /// carries part of an upload. See [`GrantCheck::Once`] for what it must not do.
+    pub fn works_alone(mut self) -> Self {
+        self.terms.check = GrantCheck::Once;
+        self
+    }
+
+    /// Declares that only the caller `local` may run the operation, whatever the grants say. Others get `remedy`.
+    pub fn only_for_local(mut self, remedy: &'static str) -> Self {
+        Arc::make_mut(&mut self.descriptor).summary.push_str(" Only for the caller local.");
+        self.terms.remedy_unless_local = Some(remedy);
+        self
+    }
+
+    /// Declares that the operation is a long poll.
+    pub fn polls(mut self, polls: Polls) -> Self {
+        self.terms.polls = Some(polls);
+        self
+    }
+
+    /// Declares that another machine can get in through the operation.
+    pub fn admits_machine(mut self) -> Self {
+        self.terms.admits_machine = true;
+        self
+    }
+
+    /// Declares what the operation changes that the node must look after.
+    pub fn effect(mut self, effect: Effect) -> Self {
+        self.terms.effect = Some(effect);
+        self
+    }
+
+    /// Declares that the JSON in an input has at most `bytes`, which is less than an instruction holds.
+    pub(crate) fn json_within(self, bytes: usize) -> Self {
+        Self { json_bytes_max: bytes, ..self }
+    }
+
+    /// Refuses an input that has too many values to be valid, before they are built.
+    ///
+    /// # Errors
+    /// `invalid`, naming the limit.
+    pub fn check_shape(&self, input: Shape) -> Result<()> {
+        if input.bytes_min() <= self.json_bytes_max + SURROUNDING_BYTES_MAX {
+            return Ok(());
+        }
+        Err(Error::invalid(format!(
+            "{}: its input has more values than fit into the limit of {} bytes; send less",
+            self.descriptor.name, self.json_bytes_max
+        )))
+    }
+
     /// The operation's metadata.
     pub fn descriptor(&self) -> &Descriptor {
         &self.descriptor
+    }
+
+    /// What the operation has declared.
+    pub fn terms(&self) -> &Terms {
+        &self.terms
     }
 
     /// Returns the grants that the operation requires.
@@ -211,12 +284,24 @@ impl Operation {
     /// # Errors
     /// Invalid input, a missing grant, or the operation's own errors.
     pub async fn run(&self, context: Context, input: Value) -> Result<Value> {
-        if let Body::Direct(run, _) = &self.body {
-            return match self.descriptor.kind {
-                OperationKind::Query => rechecked(context, |context| run(context, input)).await,
-                OperationKind::Action => run(context, input).await,
-            };
+        if let Some(remedy) = self.terms.remedy_unless_local
+            && !context.authority.is_local(&context.caller)
+        {
+            let name = &self.descriptor.name;
+            return Err(Error::denied(format!(
+                "{name}: only the caller local may do this; {remedy}"
+            )));
         }
+        let work = |context| async move {
+            match &self.body {
+                Body::Direct(run, _) => run(context, input).await,
+                Body::Replicated { .. } => self.replicate(context, input).await,
+            }
+        };
+        context.admit(self.terms.check, work).await
+    }
+
+    async fn replicate(&self, context: Context, input: Value) -> Result<Value> {
         let instructions = self.plan(input)?;
         let count = instructions.len();
         let outcomes = context.authority.submit(&context.caller, instructions).await?;

@@ -24,16 +24,14 @@ pub const GUEST_NEEDS_FOLDER: &str =
 /// A grant's program, methods and optional path.
 type PresetGrant = (&'static str, &'static str, Option<&'static str>);
 
-/// Read-only grants. They include job and lease queries, which reveal nothing that is not in the log.
+/// Read-only grants.
 const READS: [PresetGrant; 3] = [
-    (
-        SYS,
-        "get|list|status|programs|log_read|members|grants|sessions|blob_stat|jobs.read|leases.read",
-        None,
-    ),
+    (SYS, "get|list|status|programs|members|grants|sessions|blob_stat|jobs.read|leases.read", None),
     (ACTOR, "list|state|history|logs|letters|timers|subscriptions", None),
     ("*", "events", None),
 ];
+/// The log has the names and values of private folders too.
+const AUDITS: PresetGrant = (SYS, "log_read", None);
 const WRITES: [PresetGrant; 2] = [
     (SYS, "put|delete|compare_and_swap|txn|session_open|session_close", None),
     (ACTOR, "send|request|spawn|send_at|send_every|cancel|subscribe|unsubscribe", None),
@@ -47,8 +45,17 @@ const SUBMITS: PresetGrant =
 const LOCKS: PresetGrant = (SYS, "leases.hold|leases.read", None);
 
 /// The roles that have a preset.
-const ROLES: [&str; 7] =
-    ["household", "reader", "writer", "operator", "worker", "submitter", "locker"];
+const ROLES: [&str; 9] = [
+    "household",
+    "reader",
+    "writer",
+    "auditor",
+    "operator",
+    "owner",
+    "worker",
+    "submitter",
+    "locker",
+];
 
 /// The initial grants of each role.
 fn preset(role: &str) -> Vec<PresetGrant> {
@@ -56,7 +63,9 @@ fn preset(role: &str) -> Vec<PresetGrant> {
         "household" => vec![(SYS, "get|list|put|delete", None), SIGNS],
         "reader" => READS.to_vec(),
         "writer" => [&READS[..], &WRITES].concat(),
+        "auditor" => [&READS[..], &[AUDITS]].concat(),
         "operator" => vec![("*", "*", None)],
+        "owner" => vec![("*", "*", None), (SYS, "put|delete", Some("/.althing"))],
         "worker" => WORKS.to_vec(),
         "submitter" => vec![SUBMITS, SIGNS],
         "locker" => vec![LOCKS, SIGNS],

@@ -1,6 +1,6 @@
 //! All operations of a node, by name.
 
-use crate::{Context, Descriptor, Operation, name};
+use crate::{Context, Descriptor, Operation, Paths, name};
 use althing_protocol::Result;
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
@@ -20,6 +20,9 @@ pub enum RegistryError {
     /// The input accepts unknown fields, so a client's typo would be silently ignored.
     #[error("operation {0}: its input accepts unknown fields; add #[serde(deny_unknown_fields)]")]
     UnknownFields(String),
+    /// A declaration of paths names a field that the input does not have.
+    #[error("operation {0}: declares a path in the field {1}, which its input lacks")]
+    UnknownPath(String, &'static str),
 }
 
 /// All operations of a node, by name. Names are unique, inputs refuse unknown fields.
@@ -45,6 +48,12 @@ impl Registry {
             }
             if descriptor.input.get("additionalProperties") != Some(&Value::Bool(false)) {
                 return Err(RegistryError::UnknownFields(own));
+            }
+            let paths = operation.terms().paths;
+            let mut declared = paths.iter().flat_map(Paths::outer_fields);
+            let fields = &descriptor.input.as_value()["properties"];
+            if let Some(field) = declared.find(|field| fields.get(field).is_none()) {
+                return Err(RegistryError::UnknownPath(own, field));
             }
             if registry.insert(own.clone(), operation).is_some() {
                 return Err(RegistryError::Duplicate(own));

@@ -4,7 +4,6 @@ use crate::GrantTemplate;
 
 /// The grants that an operation requires, before its input is known.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Requirement {
     /// The program, or `{program}` if the input names it.
     pub program: String,
@@ -20,7 +19,6 @@ pub struct Requirement {
 
 /// Which of several methods a call needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Quantifier {
     /// Every listed method.
     All,
@@ -32,7 +30,6 @@ pub enum Quantifier {
 
 /// The path of a required grant.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Scope {
     /// The grant has no path.
     Unscoped,
@@ -102,7 +99,7 @@ impl From<GrantTemplate> for Requirement {
     }
 }
 
-/// Released clients parse this wording, so it must not change.
+/// Clients parse this wording, so it must not change.
 impl From<&Requirement> for GrantTemplate {
     fn from(Requirement { program, methods, quantifier, scope, remark }: &Requirement) -> Self {
         let mut method = match (quantifier, methods.as_slice()) {
@@ -122,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_requirement_is_rendered_in_the_released_wording() {
+    fn a_requirement_is_rendered_as_a_grant_template() {
         let cases = [
             (
                 Requirement::of(Quantifier::All, "sys", &["get", "list", "put"]),

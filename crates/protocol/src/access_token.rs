@@ -64,6 +64,11 @@ impl AccessToken {
         Self { secret, nodes: Some((realm, nodes)) }
     }
 
+    /// Adds the realm and its nodes to a bare secret.
+    pub fn with_nodes(secret: &str, realm: RealmId, nodes: Vec<Contact>) -> Self {
+        Self { secret: Zeroizing::new(secret.to_owned()), nodes: Some((realm, nodes)) }
+    }
+
     /// Extracts the secret from `text`, which may be a full token.
     pub fn secret_in(text: &str) -> &str {
         text.split_once('.').map_or(text, |(secret, _)| secret)

@@ -14,10 +14,9 @@ static COMMIT: OnceLock<String> = OnceLock::new();
 pub struct Build {
     /// The release version.
     pub version: Version,
-    /// The git commit. `None` if built outside a checkout, and for version 0.1.0.
+    /// The git commit. `None` if built outside a checkout.
     pub commit: Option<String>,
-    /// Whether the build used the unoptimised profile meant for tests and the first `up`. Version 0.1.0 does not report
-    /// this.
+    /// Whether the build used the unoptimised profile meant for tests and the first `up`.
     pub is_unoptimised: bool,
 }
 
@@ -27,11 +26,6 @@ pub struct Version {
     major: u32,
     minor: u32,
     patch: u32,
-}
-
-impl Version {
-    /// All of the first three releases have this version.
-    pub const FIRST: Self = Self { major: 0, minor: 1, patch: 0 };
 }
 
 impl Build {

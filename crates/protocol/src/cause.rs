@@ -43,6 +43,8 @@ pub enum Cause {
     /// The member cannot be removed until its files are handed over. The handover continues as long as the request is
     /// retried.
     HandingOver,
+    /// The machine was removed from the realm.
+    Removed,
 }
 
 impl Cause {
@@ -65,6 +67,7 @@ impl Cause {
         Self::LocalFile,
         Self::WouldLoseFiles,
         Self::HandingOver,
+        Self::Removed,
     ];
 
     /// Returns the name used in JSON, in gRPC metadata and between nodes.
@@ -87,6 +90,7 @@ impl Cause {
             Self::LocalFile => "local-file",
             Self::WouldLoseFiles => "would-lose-files",
             Self::HandingOver => "handing-over",
+            Self::Removed => "removed",
         }
     }
 
@@ -134,17 +138,20 @@ pub enum UnfitCause {
     AwaitsImage,
     /// The member is compiling a program image.
     Compiling,
+    /// Another voter has much faster links.
+    SlowLink,
     /// Any other reason, including those added in later versions.
     Other,
 }
 
 impl UnfitCause {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::Stopped,
         Self::DiskLow,
         Self::WrongClock,
         Self::AwaitsImage,
         Self::Compiling,
+        Self::SlowLink,
         Self::Other,
     ];
 
@@ -156,16 +163,13 @@ impl UnfitCause {
             Self::WrongClock => "wrong-clock",
             Self::AwaitsImage => "awaits-image",
             Self::Compiling => "compiling",
+            Self::SlowLink => "slow-link",
             Self::Other => "other",
         }
     }
 
-    /// Parses the cause `name` sent by a member. Released nodes send an empty name, so the cause is then inferred from
-    /// `reason`.
-    pub fn received(name: &str, reason: &str) -> Self {
-        if name.is_empty() {
-            return crate::released::unfit_cause(reason);
-        }
+    /// Parses the cause `name` sent by a member.
+    pub fn named(name: &str) -> Self {
         Self::ALL.into_iter().find(|cause| cause.name() == name).unwrap_or(Self::Other)
     }
 }
@@ -185,8 +189,8 @@ mod tests {
     #[test]
     fn the_cause_name_takes_precedence_over_the_reason_text() {
         for cause in UnfitCause::ALL {
-            assert_eq!(UnfitCause::received(cause.name(), "its disk has stopped"), cause);
+            assert_eq!(UnfitCause::named(cause.name()), cause);
         }
-        assert_eq!(UnfitCause::received("overheated", "its disk is hot"), UnfitCause::Other);
+        assert_eq!(UnfitCause::named("overheated"), UnfitCause::Other);
     }
 }

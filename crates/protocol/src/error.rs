@@ -1,6 +1,6 @@
 //! The error type shared by all APIs.
 
-use crate::{Cause, limits, released, v1};
+use crate::{Cause, limits, phrases, v1};
 use serde_json::{Value, json};
 use std::fmt;
 
@@ -111,15 +111,22 @@ impl Error {
         Self { kind, message, retry_after_ms: None, cause: None }
     }
 
-    /// An error from another process or from the log. Released nodes and outcomes carry no `cause`, so it is inferred
-    /// from the message.
+    /// An error from another process or from the log. Outcomes carry no `cause`, so it is inferred from the message.
     pub fn received(kind: Kind, message: impl Into<String>, cause: Option<&str>) -> Self {
         let error = Self::new(kind, message);
         let cause = match cause {
             Some(name) => Cause::named(name),
-            None => released::cause(kind, &error.message),
+            None => phrases::cause(kind, &error.message),
         };
         Self { cause, ..error }
+    }
+
+    /// The refusal of `thing` in a realm that has not switched to the newest semantics.
+    pub fn awaits_upgrade(thing: &str) -> Self {
+        Self::conflict(format!(
+            "{thing}: waits for the end of the realm's upgrade; `althing status` names the step that is left"
+        ))
+        .because(Cause::SemanticsTooOld)
     }
 
     constructors! {
@@ -173,7 +180,7 @@ impl Error {
         if let Some(cause) = self.cause {
             fields["cause"] = cause.name().into();
         }
-        if let Some(grant) = released::missing_grant(self) {
+        if let Some(grant) = phrases::missing_grant(self) {
             fields["grant"] = json!(grant);
         }
         json!({ "error": fields })

@@ -1,7 +1,7 @@
 //! Grant matching, and the reservations that keep a path private.
 //!
 //! An exclusive grant reserves its path only until it expires. So a private path also has a *reservation*: a permanent
-//! exclusive grant to a subject that never acts. Every released node honours it.
+//! exclusive grant to a subject that never acts.
 
 use crate::{RequiredGrant, is_prefix, v1::Grant};
 

@@ -263,6 +263,33 @@ pub mod sys {
         instruction("member_remove", &v1::MemberId { id })
     }
 
+    /// Replaces `from` with `to` as the owner and among the `publishers` of `program`. `None` if it is neither.
+    ///
+    /// Without `keeps_publishing`, `to` becomes a publisher only if no other remains, since a program without publishers
+    /// accepts any image.
+    pub fn program_hand_over(
+        program: &str,
+        is_owner: bool,
+        mut publishers: Vec<PublicKey>,
+        [from, to]: [PublicKey; 2],
+        keeps_publishing: bool,
+    ) -> Option<v1::Instruction> {
+        let publishes = publishers.contains(&from);
+        publishers.retain(|key| *key != from);
+        if (keeps_publishing || publishers.is_empty()) && !publishers.contains(&to) {
+            publishers.push(to);
+        }
+        let keys = publishers.iter().map(|key| key.0.to_vec()).collect();
+        (is_owner || publishes).then(|| {
+            program_rules(&v1::ProgramRules {
+                program: program.to_owned(),
+                owner: is_owner.then(|| to.0.to_vec()),
+                role: None,
+                publishers: publishes.then_some(v1::Publishers { keys }),
+            })
+        })
+    }
+
     /// Replaces a member's assigned labels with `lose_files`. A node then accepts a removal in the same batch without
     /// checking the member's files, and the log records who requested it.
     pub fn member_lose_files(id: u64) -> v1::Instruction {

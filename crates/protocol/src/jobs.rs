@@ -1,7 +1,8 @@
 //! Builders and grants for the `sys/jobs.*` instructions, and logic shared by the state machine and workers.
 
-use crate::{RequiredGrant, SYS, limits, sys::instruction, v1};
+use crate::{Hash, RequiredGrant, SYS, limits, sys::instruction, v1};
 use data_encoding::HEXLOWER;
+use prost::Message;
 use std::{borrow::Cow, fmt};
 use v1::{JobState, job_requirement::Test};
 
@@ -78,6 +79,18 @@ pub fn configure(args: &v1::JobRulesChange) -> v1::Instruction {
 /// Sets a schedule, or replaces the schedule of that name.
 pub fn schedule(args: &v1::JobSchedule) -> v1::Instruction {
     instruction(SCHEDULE, args)
+}
+
+/// Creates a schedule, or changes some of its fields.
+pub fn reschedule(args: &v1::JobScheduleChange) -> v1::Instruction {
+    instruction("jobs.reschedule", args)
+}
+
+impl v1::JobSchedule {
+    /// Identifies the values of the schedule, so that a later change can tell whether somebody else has changed them.
+    pub fn revision(&self) -> String {
+        format!("{:.16}", Hash::of(&self.encode_to_vec()).to_string())
+    }
 }
 
 /// Removes a schedule, keeping the jobs it created.

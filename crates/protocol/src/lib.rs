@@ -10,6 +10,7 @@ pub mod capsules;
 mod cause;
 mod certificate;
 mod chain;
+pub mod charset;
 mod checkpoint;
 mod envelope;
 mod error;
@@ -23,9 +24,10 @@ pub mod json;
 pub mod leases;
 pub mod limits;
 mod member;
+pub mod people;
+pub mod phrases;
 pub mod prefix;
 mod publish;
-pub mod released;
 mod required_grant;
 mod strict;
 mod text;
@@ -53,11 +55,11 @@ pub use head::Head;
 pub use identity::{Hash, PublicKey, RealmId, SecretKey};
 pub use instruction::{ProgramId, SYS, sys};
 pub use join_token::{Contact, JoinToken};
-pub use member::{NODE_ROLE, check_address, check_labels};
+pub use member::{NODE_ROLE, OFTEN_OFF, check_address, check_labels};
 pub use publish::ImageClaim;
-pub use required_grant::{EXTENSION_ROLE, Need, RequiredGrant, is_prefix};
+pub use required_grant::{EXTENSION_ROLE, RequiredGrant, is_prefix};
 pub use strict::decode;
-pub use text::{file_error, if_exists, parser_words, read_text, text_of};
+pub use text::{file_error, if_exists, read_text, read_within, text_in, text_of, yaml_words};
 pub use tls::tls_failure;
 
 /// The custom section in which a contract describes the arguments of its calls and queries, as JSON.
@@ -65,7 +67,7 @@ pub const DESCRIPTION_SECTION: &str = "althing:description";
 
 /// The highest semantics version that this binary supports. A version determines every outcome: methods, error texts,
 /// engine features, fuel table and limits.
-pub const SEMANTICS: u32 = 3;
+pub const SEMANTICS: u32 = 4;
 
 /// The lowest semantics version. This binary supports every version from here to [`SEMANTICS`].
 pub const SEMANTICS_FIRST: u32 = 1;

@@ -47,6 +47,12 @@ pub const SESSIONS_PER_AUTHOR_MAX: usize = 64;
 pub const SESSION_LABEL_BYTES_MAX: usize = 128;
 /// Maximum number of grants in a realm. Applies separately to role memberships.
 pub const GRANTS_MAX: usize = 4_096;
+/// Devices in a realm. Beyond it, the oldest that has ended is forgotten.
+pub const DEVICES_MAX: usize = 2_048;
+/// Live devices of one person, besides the first.
+pub const DEVICES_PER_PERSON_MAX: usize = 64;
+/// Limits of one device.
+pub const DEVICE_LIMITS_MAX: usize = 8;
 /// Maximum number of members over a realm's lifetime. Removed members count, because ids are never reused.
 pub const MEMBERS_MAX: usize = 1_024;
 /// Maximum number of voters. Every write waits for a majority of them.

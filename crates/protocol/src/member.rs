@@ -9,16 +9,22 @@ use std::{collections::BTreeMap, fmt, net::IpAddr, str::FromStr};
 /// The role held by all members' keys, and only by them.
 pub const NODE_ROLE: &str = "node";
 
+/// The label of a machine that is often off, like a laptop.
+pub const OFTEN_OFF: &str = "often_off";
+
+/// The semantics that introduced the role `standby`.
+const STANDBY_SINCE: u32 = 4;
 const JOIN_DOMAIN: &[u8] = b"althing member join v1\0";
 
 impl v1::MemberRole {
     /// Converts a protobuf enum number to a role.
     ///
     /// # Errors
-    /// `invalid` if the number is not a role.
-    pub fn check(number: i32) -> Result<Self> {
+    /// `invalid` if the number is not a role under `semantics`.
+    pub fn check(number: i32, semantics: u32) -> Result<Self> {
         match Self::try_from(number) {
-            Ok(role) if role != Self::Unspecified => Ok(role),
+            Ok(role @ (Self::Voter | Self::Learner)) => Ok(role),
+            Ok(Self::Standby) if semantics >= STANDBY_SINCE => Ok(Self::Standby),
             _ => Err(Error::invalid(format!("role {number} of a member: wants voter or learner"))),
         }
     }
@@ -29,6 +35,7 @@ impl fmt::Display for v1::MemberRole {
         f.write_str(match self {
             Self::Voter => "voter",
             Self::Learner => "learner",
+            Self::Standby => "standby",
             Self::Unspecified => "unspecified",
         })
     }
@@ -41,9 +48,10 @@ impl FromStr for v1::MemberRole {
         match text {
             "voter" => Ok(Self::Voter),
             "learner" => Ok(Self::Learner),
-            _ => {
-                Err(Error::invalid(format!("role {text:?} of a member: must be voter or learner")))
-            }
+            "standby" => Ok(Self::Standby),
+            _ => Err(Error::invalid(format!(
+                "role {text:?} of a member: must be voter, standby or learner"
+            ))),
         }
     }
 }
@@ -254,10 +262,11 @@ mod tests {
     fn roles() {
         for role in [v1::MemberRole::Voter, v1::MemberRole::Learner] {
             assert_eq!(role.to_string().parse(), Ok(role));
-            assert_eq!(v1::MemberRole::check(role.into()), Ok(role));
+            assert_eq!(v1::MemberRole::check(role.into(), 1), Ok(role));
         }
         assert!("leader".parse::<v1::MemberRole>().is_err());
-        assert!(v1::MemberRole::check(0).is_err() && v1::MemberRole::check(3).is_err());
+        assert!(v1::MemberRole::check(0, 4).is_err() && v1::MemberRole::check(3, 3).is_err());
+        assert_eq!(v1::MemberRole::check(3, 4), Ok(v1::MemberRole::Standby));
     }
 
     #[test]

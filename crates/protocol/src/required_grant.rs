@@ -17,9 +17,6 @@ pub struct RequiredGrant {
     pub path: Vec<u8>,
 }
 
-/// The earlier name of [`RequiredGrant`].
-pub type Need = RequiredGrant;
-
 impl RequiredGrant {
     /// Creates a requirement without a path.
     pub fn new(program: impl Into<String>, method: impl Into<String>) -> Self {

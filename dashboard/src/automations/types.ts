@@ -1,11 +1,12 @@
 // Short names for the generated types of automations.
 
-import type { Schemas } from "../operations.ts";
+import type { Input, Schemas } from "../operations.ts";
 
 export type Action = Schemas["ActionInput"];
 export type When = Schemas["WhenInput"];
 /** A rule as the page sends it. A rule that the node returns fits this type too. */
-export type Rule = Schemas["AutomationRuleInput"];
+export type Rule = RuleFields & { when: When; on: Action };
+type RuleFields = Omit<Input<"action:automation.set.v1">, "replace" | "revision" | "devices">;
 export type AutomationEvent = Schemas["AutomationEvent"];
 export type Automation = Schemas["Automation"];
 export type Trial = Schemas["AutomationTrial"];

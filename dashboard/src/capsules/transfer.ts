@@ -1,6 +1,6 @@
 // One file on its way into a capsule. A transfer never replaces a value.
 
-import { Away, call, fetchOk, hasCause, isKind } from "../api.ts";
+import { Away, call, fetchOk, isKind } from "../api.ts";
 import { readPiece } from "../bytes.ts";
 import type { Input, Operation, Output } from "../operations.ts";
 import { firstOf, timeout } from "../signals.ts";
@@ -60,26 +60,17 @@ export class Transfer {
     this.mayBeWritten = true;
     this.hasAskedToWrite = true;
     onProgress();
-    const delivered = await this.write({
+    const delivered = await call("action:camera.put.v1", {
       path: this.path,
       upload: this.name,
       size,
       content_type: type,
       metadata: { ...times, [UPLOAD]: this.name },
       if_revision: 0,
+      again: this.again,
     });
     this.leftOut = delivered.left_out;
     this.path = delivered.path ?? this.path;
-  }
-
-  private async write(input: Input<"action:capsule.put.v1">): Promise<Delivered> {
-    try {
-      return await call("action:camera.put.v1", { ...input, again: this.again });
-    } catch (error) {
-      // The page may have moved to a member that runs an older release.
-      if (!hasCause(error, "unknown-operation")) throw error;
-      return call("action:capsule.put.v1", input);
-    }
   }
 
   private async compare(signal: AbortSignal): Promise<void> {

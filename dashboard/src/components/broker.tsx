@@ -4,15 +4,15 @@ import { isDenied } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { house } from "../live.ts";
 import { type Mqtt, useMqtt } from "../mqtt.ts";
-import { to } from "../route.ts";
-import { seriesOf } from "../switches.ts";
-import { useTitles } from "../titles/store.ts";
+import { useSender } from "../send.ts";
 import { plain } from "../words.ts";
 import { Allowed } from "./allowed.tsx";
 import { Command } from "./command.tsx";
+import { Failure } from "./failure.tsx";
 import { useMayRepair } from "./home/upkeep.ts";
 import { Announced } from "./mqtt/announced.tsx";
 import { BrokerForm } from "./mqtt/broker-form.tsx";
+import { RecordedInput } from "./mqtt/recorded-input.tsx";
 import { TopicForm } from "./mqtt/topic-form.tsx";
 import { Problem } from "./problem.tsx";
 import { Time } from "./time.tsx";
@@ -90,19 +90,43 @@ function Connection({ value }: { value: Mqtt }) {
         <Fact name="Broker" text={broker?.address} />
         <Fact name="Machine" text={holder?.name} />
         <Fact name="Publishes under" text={broker?.topic} />
-        <Inputs inputs={inputs} />
+        <Inputs mqtt={value} />
       </dl>
       <Allowed to="put" at="/.althing/mqtt/broker">
         <button type="button" aria-expanded={isChanging} onClick={() => setChanging(!isChanging)}>
           Change the broker…
         </button>
       </Allowed>
-      {isChanging && broker && <BrokerForm broker={broker} done={() => setChanging(false)} />}
+      <Allowed to="delete" at="/.althing/mqtt/broker">
+        {isChanging && <Disconnect />}
+      </Allowed>
+      {isChanging && broker && (
+        <BrokerForm broker={broker} revision={value.revision} done={() => setChanging(false)} />
+      )}
       {state === "connected" && <Announced mqtt={value} />}
       <Allowed to="put" at="/.althing/mqtt/inputs">
         <TopicForm taken={Object.keys(inputs)} />
       </Allowed>
     </>
+  );
+}
+
+function Disconnect() {
+  const { sending, send } = useSender();
+  return (
+    <details>
+      <summary>Disconnect the broker</summary>
+      <p>Devices return to their safe states, and sensors fall silent. What is recorded stays.</p>
+      <button
+        type="button"
+        class="problem"
+        disabled={sending.state === "waiting"}
+        onClick={() => send("action:mqtt.off.v1", {})}
+      >
+        Disconnect it
+      </button>
+      <Failure sending={sending} />
+    </details>
   );
 }
 
@@ -116,19 +140,15 @@ function Fact({ name, text }: { name: string; text: string | undefined }) {
   );
 }
 
-function Inputs({ inputs }: Pick<Mqtt, "inputs">) {
-  const titles = useTitles();
+function Inputs({ mqtt: { inputs, input_revisions: revisions } }: { mqtt: Mqtt }) {
   const all = Object.entries(inputs);
   if (all.length === 0) return null;
   return (
     <>
       <dt>Records</dt>
       <dd>
-        {all.map(([name, { topic }]) => (
-          <p key={name}>
-            <a href={to.series(seriesOf(name))}>{titles.series(seriesOf(name))}</a>{" "}
-            <span class="soft">from {plain(topic)}</span>
-          </p>
+        {all.map(([name, input]) => (
+          <RecordedInput key={name} name={name} input={input} revision={revisions?.[name] ?? ""} />
         ))}
       </dd>
     </>

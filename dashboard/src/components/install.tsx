@@ -25,7 +25,7 @@ export function Install({ names, label, isReady = false }: Props) {
   );
 }
 
-export function Progress({ installation }: { installation: Installation }) {
+function Progress({ installation }: { installation: Installation }) {
   const { builds, isBusy, after, failure, sending } = installation;
   return (
     <div class="installing" aria-live="polite">

@@ -13,8 +13,8 @@ export function InstallModel({ model }: { model: Model }) {
   return (
     <>
       <small>
-        The node downloads {plain(model.model)} from {plain(model.site ?? "the internet")}:{" "}
-        {size(model.size)}, licensed under {plain(model.licence)}.
+        The node downloads {plain(model.model)} from {plain(model.site)}: {size(model.size)},
+        licensed under {plain(model.licence)}.
       </small>
       <Install names={[model.name]} label={`Install the model ${plain(model.name)}`} isReady />
     </>

@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useCell } from "../cell.ts";
 import { house } from "../live.ts";
 import { type Entry, type Group, sectionOf } from "../menu.ts";
+import { useYou } from "../people.ts";
 import { type Route, route, to } from "../route.ts";
 import { signOutWithApps } from "../sign-out.ts";
 import { plain } from "../words.ts";
@@ -113,10 +114,12 @@ function ProblemCount() {
 }
 
 function SignOut() {
+  const you = useYou();
   return (
-    <button type="button" class="menu-item" onClick={signOutWithApps}>
+    <button type="button" class="menu-item" onClick={() => signOutWithApps(you)}>
       <LogOut aria-hidden="true" size={20} />
       <span>Sign out</span>
+      {you && <small>{plain(you.name)}</small>}
     </button>
   );
 }

@@ -11,7 +11,7 @@ export interface Member {
   url: string;
 }
 
-/** The answer of `/v1/identity`, which needs no token. Released nodes lack the last three fields. */
+/** The answer of `/v1/identity`, which needs no token. A node without TLS omits the optional fields. */
 export interface Identity {
   realm: string;
   node: string;

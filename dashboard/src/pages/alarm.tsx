@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { type Alarm, draftOf, useAlarms } from "../alarms.ts";
 import { useAnswer } from "../answer.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
-import { AlarmRule, AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
+import { AlarmRule, AlarmState, Deliveries } from "../components/alarms/parts.tsx";
 import { Allowed } from "../components/allowed.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -27,7 +27,6 @@ export function AlarmPage({ name }: { name: string }) {
       </p>
       <Title tab={plain(name)}>{plain(name)}</Title>
       <Problem error={error} />
-      {!alarm?.needs && <Blocker list={value} />}
       {value && !alarm && <p class="lead">There is no alarm with this name that you can see.</p>}
       {alarm && <Facts alarm={alarm} />}
       {alarm && (

@@ -1,8 +1,7 @@
 import { Bell } from "lucide-preact";
-import { useAccess } from "../access.ts";
-import { type Alarm, lacksProgram, newDraft, useAlarms } from "../alarms.ts";
+import { type Alarm, newDraft, useAlarms } from "../alarms.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
-import { AlarmRule, AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
+import { AlarmRule, AlarmState, Deliveries } from "../components/alarms/parts.tsx";
 import { Allowed } from "../components/allowed.tsx";
 import { Empty } from "../components/empty.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -14,7 +13,6 @@ const ORDER: Alarm["state"][] = ["on", "waiting", "quiet", "removed"];
 
 export function AlarmsPage() {
   const { value, error } = useAlarms();
-  const maySet = useAccess().maySomewhere("alarm");
   const isEmpty = value?.alarms.length === 0;
   const alarms = ORDER.flatMap((state) => value?.alarms.filter((it) => it.state === state) ?? []);
   return (
@@ -26,7 +24,6 @@ export function AlarmsPage() {
       </p>
       <Problem error={error} />
       {isEmpty && <NoAlarms />}
-      {(!isEmpty || maySet) && <Blocker list={value} />}
       {!isEmpty && (value ?? error) && (
         <Allowed to="alarm">
           <p class="more">
@@ -76,7 +73,6 @@ export function NewAlarmPage({ series }: { series: string }) {
         <a href={to.alarms}>Alarms</a>
       </p>
       <Title tab="New alarm">New alarm</Title>
-      {!lacksProgram(value) && <Blocker list={value} />}
       <Allowed to="alarm" otherwise="This token may not set alarms.">
         <AlarmForm
           first={newDraft(series)}

@@ -1,7 +1,6 @@
 import { LayoutGrid } from "lucide-preact";
 import { SETTINGS } from "../access.ts";
 import { useAnswer } from "../answer.ts";
-import { isKind } from "../api.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { Tiles } from "../components/apps/tiles.tsx";
 import { Command } from "../components/command.tsx";
@@ -17,15 +16,9 @@ export function AppsPage() {
     <>
       <Title tab="Apps">Apps</Title>
       <p class="lead">An app learns your name, but cannot act as you.</p>
-      {isKind(error, "not-found") ? (
-        <p class="empty">This node does not serve apps. Upgrade it, or use another machine.</p>
-      ) : (
-        <>
-          <Problem error={error} />
-          {value && (value.apps.length > 0 ? <Tiles apps={value.apps} /> : <NoApps />)}
-          {value && <Advice apps={value.apps} />}
-        </>
-      )}
+      <Problem error={error} />
+      {value && (value.apps.length > 0 ? <Tiles apps={value.apps} /> : <NoApps />)}
+      {value && <Advice apps={value.apps} />}
     </>
   );
 }

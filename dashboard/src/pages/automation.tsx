@@ -90,7 +90,9 @@ function Facts({ automation, devices }: { automation: Automation; devices: Devic
           </p>
         )}
         {state === "paused" && automation.devices && (
-          <p class="soft">It does not guard its devices now. Other rules may switch them.</p>
+          <p class="soft">
+            It does not guard its devices now. They follow other rules, or else their safe states.
+          </p>
         )}
         {deaf && <p class="attention">{say(deaf)}</p>}
         {failure && <p class="attention">{say(failure)}</p>}
@@ -134,7 +136,7 @@ interface ActionsProps {
   remove: () => void;
 }
 
-function Actions({ automation: { rule, state }, isBusy, pause, remove }: ActionsProps) {
+function Actions({ automation: { rule, state, revision }, isBusy, pause, remove }: ActionsProps) {
   const [open, setOpen] = useState<"Change" | "Remove" | null>(null);
   const isRunning = state === "on" || state === "off";
   return (
@@ -155,12 +157,14 @@ function Actions({ automation: { rule, state }, isBusy, pause, remove }: Actions
         ))}
         <Rename kind="automation" id={rule.name} />
       </div>
-      {open === "Change" && <AutomationForm first={draftOf(rule)} done={() => setOpen(null)} />}
+      {open === "Change" && (
+        <AutomationForm first={draftOf(rule)} revision={revision} done={() => setOpen(null)} />
+      )}
       {open === "Remove" && (
         <div class="card">
           <p role="alert">
-            Remove this automation and its history? Its devices are left to their other rules, which
-            may switch them at once.
+            Remove this automation and its history? Its devices go to their safe states at once,
+            unless other rules switch them.
           </p>
           <button type="button" class="problem" disabled={isBusy} onClick={remove}>
             Remove it

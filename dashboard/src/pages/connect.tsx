@@ -5,8 +5,11 @@ import { ConnectForm } from "../components/connect/form.tsx";
 import { ConnectedDevices } from "../components/connect/list.tsx";
 import type { DeviceKind } from "../components/connect/systems.ts";
 import { SignInCode } from "../components/people/code.tsx";
+import { Introduction } from "../components/people/introduction.tsx";
+import { SignedIn } from "../components/people/signed-in.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
+import { useYou } from "../people.ts";
 import { to } from "../route.ts";
 import "../style/people.css";
 import "../style/connect.css";
@@ -14,6 +17,7 @@ import "../style/connect.css";
 export function ConnectPage() {
   const { value, error } = useAnswer("query:password.list.v1");
   const [kind, setKind] = useState<DeviceKind | null>(null);
+  const you = useYou();
   const devices = value?.passwords ?? [];
   const taken = devices.filter((it) => it.is_own).map((it) => it.device);
   return (
@@ -22,6 +26,7 @@ export function ConnectPage() {
       <p class="lead">
         Back up a phone's photos, or open your files as a drive. Each device gets its own password.
       </p>
+      <Introduction />
       {/* Only the form closes itself, because it may hold a password that is shown once. */}
       {kind !== null && (
         <ConnectForm
@@ -43,6 +48,12 @@ export function ConnectPage() {
       )}
       <h2>Use this page on another device</h2>
       <OwnCode />
+      {you && (
+        <>
+          <h2>Where you are signed in</h2>
+          <SignedIn person={you} />
+        </>
+      )}
       <h2>Devices with a password</h2>
       <Problem error={error} />
       {devices.length > 0 && <ConnectedDevices devices={devices} />}
@@ -56,8 +67,8 @@ function OwnCode() {
   if (useAccess().managesNode) {
     return (
       <p class="soft">
-        This sign-in belongs to the machine. For other devices,{" "}
-        <a href={to.people}>add yourself as a person</a>.
+        This sign-in belongs to the machine. For another device, show your own code under{" "}
+        <a href={to.people}>People</a>.
       </p>
     );
   }

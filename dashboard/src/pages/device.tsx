@@ -7,6 +7,7 @@ import type { Say } from "../automations/offers.ts";
 import { History } from "../components/automations/parts.tsx";
 import { ByHand } from "../components/devices/by-hand.tsx";
 import { Hold } from "../components/devices/hold.tsx";
+import { NotAllowed } from "../components/devices/not-allowed.tsx";
 import { Reported } from "../components/devices/reported.tsx";
 import { RoomForm } from "../components/devices/room-form.tsx";
 import { DeviceSettings } from "../components/devices/settings.tsx";
@@ -55,7 +56,11 @@ function Facts({ device, title }: { device: Device; title: string }) {
         {problem && <p class="attention">{plain(problem)}</p>}
         <Hold device={device} />
       </div>
-      {maySwitch(access, command) && <ByHand device={device} />}
+      {maySwitch(access, command) ? (
+        <ByHand device={device} />
+      ) : (
+        <NotAllowed topic={command.topic} />
+      )}
       <Rules device={device} say={say} />
       <section aria-label="Safe state">
         <h2>Safe state</h2>

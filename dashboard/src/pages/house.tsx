@@ -7,6 +7,7 @@ import { FirstSteps } from "../components/home/first-steps.tsx";
 import { Needs, Warnings } from "../components/home/needs.tsx";
 import { Verdict } from "../components/home/verdict.tsx";
 import { MachineStrip } from "../components/machines/strip.tsx";
+import { Introduction } from "../components/people/introduction.tsx";
 import { Samples } from "../components/samples.tsx";
 import { house } from "../live.ts";
 
@@ -20,6 +21,7 @@ export function HousePage() {
       <Verdict now={now} />
       <Needs problems={now.needs} />
       <Warnings now={now} />
+      {!isObserver && <Introduction />}
       {!isObserver && <FirstSteps now={now} />}
       {!isObserver && <RecentPhotos />}
       <Rooms isObserver={isObserver} />

@@ -5,6 +5,7 @@ import { AddPerson } from "../components/people/add-person.tsx";
 import { Holders } from "../components/people/holders.tsx";
 import { Links } from "../components/people/links.tsx";
 import { Sharers } from "../components/people/sharers.tsx";
+import { UnheldFolders } from "../components/people/unheld.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { useLinks } from "../links.ts";
@@ -17,13 +18,12 @@ export function PeoplePage() {
   // Asked before anyone presses Revoke, so that the warning is there at once.
   const automations = useAnswer("query:automation.list.v1").value?.automations ?? [];
   const [isAdding, setAdding] = useState(false);
-  const all = value ?? [];
   const links = useLinks("/").value?.links;
   // A guest token that was given further rights is also listed as a person.
   const isOnlyLink = ({ name, grants }: Holder) =>
     links?.some((link) => link.token === name) &&
     grants.every((it) => ["present", "positions", "no_positions"].some((word) => names(it, word)));
-  const people = all.filter((holder) => !isOnlyLink(holder));
+  const people = (value ?? []).filter((holder) => !isOnlyLink(holder));
   return (
     <div class="people">
       <Title tab="People">People</Title>
@@ -39,7 +39,8 @@ export function PeoplePage() {
           </button>
         </div>
       )}
-      {isAdding && <AddPerson others={all} close={() => setAdding(false)} />}
+      {isAdding && <AddPerson close={() => setAdding(false)} />}
+      {access.may("grant") && <UnheldFolders />}
       <h2>Shared links</h2>
       <Links links={links ?? []} />
       {links?.length === 0 && (

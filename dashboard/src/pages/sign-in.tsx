@@ -7,6 +7,7 @@ import { Warned } from "../components/warned.tsx";
 import { asError } from "../live.ts";
 import { route } from "../route.ts";
 import { refusal, signIn, tokenIn } from "../session.ts";
+import { TITLE_CHARS_MAX } from "../titles/titles.ts";
 import { plain } from "../words.ts";
 import "../style/sign-in.css";
 
@@ -41,6 +42,7 @@ function Form() {
   const field = useRef<HTMLInputElement>(null);
   const [code, setCode] = useState("");
   const [pasted, setPasted] = useState("");
+  const [device, setDevice] = useState("");
   const [isWaiting, setWaiting] = useState(false);
   useEffect(() => field.current?.focus(), []);
   const submit = async (event: Event) => {
@@ -50,7 +52,7 @@ function Form() {
     refusal.value = null;
     setWaiting(true);
     try {
-      signIn(await redeem(code));
+      signIn(await redeem(code, device.trim() || usualName()));
     } catch (error) {
       refusal.value = isKind(error, "denied")
         ? "That code did not work. Check the letters, or get a new one: a code works once, for a few minutes."
@@ -78,6 +80,18 @@ function Form() {
           }}
         />
       </label>
+      {code !== "" && (
+        <label class="field">
+          <span>What to call this device</span>
+          <input
+            dir="auto"
+            maxLength={TITLE_CHARS_MAX}
+            placeholder={usualName()}
+            value={device}
+            onInput={(event) => setDevice(event.currentTarget.value)}
+          />
+        </label>
+      )}
       <label class="field">
         <span>Or paste the address, or a token</span>
         <input
@@ -98,6 +112,10 @@ function Form() {
       </button>
     </form>
   );
+}
+
+function usualName(): string {
+  return matchMedia("(pointer: coarse)").matches ? "Phone or tablet" : "Computer";
 }
 
 function Help() {

@@ -17,6 +17,7 @@ const STATUSES = [
   "ignored",
   "waiting",
   "letter",
+  "sample",
 ] as const;
 /** The extension passes over these files. */
 const SKIPPED = /\/\.|\/$|\.(json|txt|md|csv|ini|db|tmp|part|crdownload)$/i;

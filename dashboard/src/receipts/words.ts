@@ -27,6 +27,7 @@ export const LEFT_OUT: Record<Receipt["status"], string> = {
   ignored: "left out manually",
   waiting: "waiting for text recognition",
   letter: "email without a receipt",
+  sample: "sample",
   unread: "not read yet",
   skipped: "not a picture, PDF or email",
   damaged: "has damaged metadata",

@@ -13,7 +13,7 @@ export function care(world: World): void {
       const page = await world.open(world.home, "#/machines", "phone");
       t.after(() => page.context().close());
       await page.getByText("No backup has been made yet.").waitFor();
-      await world.home.run("backup", folder);
+      await world.home.run("backup", folder, "--unencrypted");
       await page.getByText("but on the same disk as the data").waitFor();
       await page.getByRole("link", { name: "Backup", exact: true }).click();
       await page.getByText(`It is stored at ${folder}`).waitFor();

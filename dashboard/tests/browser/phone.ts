@@ -31,7 +31,7 @@ export function phone(_: World): void {
     test("opens the page with the address of its token, until that is revoked", {
       skip,
     }, async () => {
-      const made = await node.run<{ page: string }>("token", "new", "phone", "--role", "reader");
+      const made = await node.run<{ page: string }>("token", "new", "phone", "--role", "auditor");
       assert.match(made.page, /^https:\/\/[\d.]+:\d+\/#token=althing_\w+$/);
       assert.equal(new URL(made.page).hostname, elsewhere.address);
       if (browser === null) throw new Error("the browser has not started");

@@ -86,7 +86,6 @@ export class MadeUpNode {
     if (request.headers.authorization !== `Bearer ${TOKEN}`) {
       return send(response, 401, { error: { kind: "denied", message: "the token is unknown" } });
     }
-    if (path === "/v1/sign-in/spare") return send(response, 200, {});
     if (path === "/v1/live") return this.live(response);
     if (path === "/v1/board/screen.png") {
       response.writeHead(200, { "content-type": "image/png" }).end(picture());
@@ -128,6 +127,8 @@ export class MadeUpNode {
         };
       case "query:password.list.v1":
         return { passwords: [] };
+      case "query:person.list.v1":
+        return { people: [{ is_owner: true }] };
       case "query:token.list.v1":
         return { tokens: [] };
       case "query:grant.list.v1":

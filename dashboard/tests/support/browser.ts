@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { delimiter, extname, join } from "node:path";
+import { afterEach, type TestContext } from "node:test";
 import { type Browser, type BrowserContext, chromium, type Page } from "playwright-core";
 
 /** A browser would otherwise look for news at its maker. */
@@ -41,6 +42,21 @@ export function find(): string {
 /** Requests that went elsewhere, and what the pages complained about. */
 export const complaints: string[] = [];
 
+const windows = new Set<BrowserContext>();
+
+/** A timeout names only what was missing. What stood in its place usually names the cause. */
+async function tellWhatPagesShow(test: TestContext): Promise<void> {
+  if (test.passed) return;
+  for (const page of [...windows].flatMap((context) => context.pages())) {
+    const text = await page.locator("body").innerText({ timeout: 2_000 }).catch(String);
+    const shown = text.replace(/\s+/g, " ").slice(0, 2_000);
+    test.diagnostic(`${new URL(page.url()).hash} shows: ${shown}`);
+  }
+}
+
+// The scripts that take pictures use this file too, and are no tests.
+if (process.env.NODE_TEST_CONTEXT) afterEach((test) => tellWhatPagesShow(test as TestContext));
+
 /** A window of its own, as of another person, that may ask `host` only. */
 export async function visitor(
   browser: Browser,
@@ -49,6 +65,8 @@ export async function visitor(
   host = "127.0.0.1",
 ): Promise<BrowserContext> {
   const context = await browser.newContext({ viewport: SIZES[size], ...options });
+  windows.add(context);
+  context.on("close", () => windows.delete(context));
   context.setDefaultTimeout(30_000);
   context.on("request", (request) => {
     const { hostname } = new URL(request.url().replace(/^blob:/, ""));

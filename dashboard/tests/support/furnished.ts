@@ -102,7 +102,7 @@ export class Furnished extends Family {
 
   private async addPrograms(): Promise<void> {
     const { node } = this;
-    await Promise.all(["alarm", "ledger", "zfs"].map((guest) => node.deploy(guest)));
+    await Promise.all(["ledger", "zfs"].map((guest) => node.deploy(guest)));
     await installReceipts(node);
     await node.run("actor", "spawn", "bank", "ledger");
     await node.run("zfs", "list", "--yes");

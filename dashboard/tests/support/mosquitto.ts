@@ -57,7 +57,7 @@ export class Mosquitto {
     await run("mosquitto_pub", [...this.login(), "-q", "1", "-t", topic, "-m", text, ...flags]);
   }
 
-  /** Subscribes to `topic`. The function that it returns waits for the next message. */
+  /** Subscribes to `topic`. The function that it returns waits for the next message, or "" at the end. */
   async listen(topic: string): Promise<() => Promise<string>> {
     // A retained message shows when the subscriptions hold.
     await this.publish("test/ready", "ready", "-r");
@@ -65,7 +65,7 @@ export class Mosquitto {
     this.children.push(client);
     const lines = createInterface({ input: client.stdout })[Symbol.asyncIterator]();
     await lines.next();
-    return async () => (await lines.next()).value;
+    return async () => (await lines.next()).value ?? "";
   }
 
   /** Plays a device that reports each command as its new state. */

@@ -65,7 +65,7 @@ export class Machine {
 
   /** Becomes a member of the realm of `first`, and may do everything there. */
   async join(first: Machine): Promise<void> {
-    const { token } = await first.run<{ token: string }>("invite");
+    const { token } = await first.run<{ token: string }>("invite", "--role", "voter");
     const said = await this.joinWith(token);
     await first.run("grant", `key:${said.local}`, "*/*");
   }

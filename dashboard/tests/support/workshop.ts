@@ -1,4 +1,4 @@
-// A real node that begins at semantics 1, and a real worker with the task `probe`.
+// A real node, and a real worker with the task `probe`.
 
 import { join } from "node:path";
 import { Machine, REPOSITORY } from "./node.ts";
@@ -8,11 +8,6 @@ const PROBE = join(REPOSITORY, "target/tasks/task-probe.wasm");
 
 export class Workshop extends Office {
   private readonly worker = new Machine();
-
-  override async begin(): Promise<void> {
-    await this.node.run("init", "--semantics", "1");
-    await super.begin();
-  }
 
   protected override furnish(): Promise<void> {
     return this.put("/in/note.txt", "a note");

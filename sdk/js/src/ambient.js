@@ -13,8 +13,6 @@ export function guardAmbient(check) {
   };
   const guard = (ownerName, name, source) => {
     const owner = globalThis[ownerName];
-    // Node.js 18 has no global `crypto`.
-    if (owner === undefined) return;
     const original = owner[name];
     replace(owner, name, (...args) => {
       check(`${ownerName}.${name}()`, source);

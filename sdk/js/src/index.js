@@ -32,7 +32,7 @@
  * What holds: each call gets a fresh interpreter, as it was after the imports; variables start anew,
  * only `db` lasts. What is thrown undoes all that the call wrote and emitted, and its text becomes
  * the outcome: say why with `ContractError`. Of any other error the outcome holds name and message,
- * and the log the stack (`althing logs PROGRAM`).
+ * and the log the stack (`althing program logs PROGRAM`).
  *
  * `Date.now()` is the time of the log entry. `Math.random()` and the global `crypto` draw from the entry's
  * seed: their numbers differ from call to call, and are no secret. There are no files but those of

@@ -1,4 +1,4 @@
-// Lines for people: `althing logs PROGRAM` shows them. They are no part of the state.
+// Lines for people: `althing program logs PROGRAM` shows them. They are no part of the state.
 //
 // A call may log 16 KiB; the rest is dropped. `console` logs here too.
 

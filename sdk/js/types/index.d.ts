@@ -158,7 +158,7 @@ export namespace events {
   function emit(topic: string, data?: unknown): void;
 }
 
-/** Lines for people: `althing logs PROGRAM` shows them. */
+/** Lines for people: `althing program logs PROGRAM` shows them. */
 export namespace log {
   function debug(text: unknown): void;
   function info(text: unknown): void;

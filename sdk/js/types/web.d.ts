@@ -16,8 +16,10 @@ export interface Request {
   readonly query: Fields;
   /** Names are case-insensitive. */
   readonly headers: Fields;
-  /** The name of the signed-in person, or `null` for a webhook. */
+  /** The id of the signed-in person, or `null` for a webhook. */
   readonly visitor: string | null;
+  /** What that person is called. Show this, but decide by `visitor`, because a name can change. */
+  readonly visitorName: string | null;
   /** The label of the webhook, or `null` for a person. */
   readonly hook: string | null;
   readonly body: Uint8Array;

@@ -29,7 +29,7 @@ The same code runs in plain Python, against a realm in memory::
 **What holds.** Each call gets a fresh interpreter, as it was after the imports: globals and
 attributes start anew, only :mod:`althing.db` lasts. An exception undoes all that the call wrote and
 emitted, and its text becomes the outcome: say why with :class:`Error`. Of any other exception the
-outcome holds type and message, and the log the traceback (``althing logs PROGRAM``).
+outcome holds type and message, and the log the traceback (``althing program logs PROGRAM``).
 
 **What others see.** The docstrings of the class, its calls and its queries are for who uses them:
 they become a part of the component, with the types and defaults of the arguments.

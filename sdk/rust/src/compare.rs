@@ -26,20 +26,20 @@ fn compare(one: &[u8], other: &[u8]) -> c_int {
 #[cfg(target_arch = "wasm32")]
 mod exported {
     use super::{c_int, compare};
-    use core::slice::from_raw_parts;
+    use core::{ffi::c_void, slice::from_raw_parts};
 
     /// # Safety
     /// Both pointers must be valid for `len` bytes.
     #[unsafe(no_mangle)]
-    unsafe extern "C" fn memcmp(one: *const u8, other: *const u8, len: usize) -> c_int {
+    unsafe extern "C" fn memcmp(one: *const c_void, other: *const c_void, len: usize) -> c_int {
         // SAFETY: guaranteed by the caller; Rust code never passes null.
-        unsafe { compare(from_raw_parts(one, len), from_raw_parts(other, len)) }
+        unsafe { compare(from_raw_parts(one.cast(), len), from_raw_parts(other.cast(), len)) }
     }
 
     /// # Safety
     /// Both pointers must be valid for `len` bytes.
     #[unsafe(no_mangle)]
-    unsafe extern "C" fn bcmp(one: *const u8, other: *const u8, len: usize) -> c_int {
+    unsafe extern "C" fn bcmp(one: *const c_void, other: *const c_void, len: usize) -> c_int {
         // SAFETY: guaranteed by the caller.
         unsafe { memcmp(one, other, len) }
     }

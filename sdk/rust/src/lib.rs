@@ -53,7 +53,7 @@
 //!
 //! **Guarantees.** Each call gets a fresh instance: `static`s are reset, and only [`db`] persists. An error or panic
 //! rolls back the call's writes and events. A panic also costs the whole fuel limit, and its message goes to the log
-//! (`althing logs PROGRAM`).
+//! (`althing program logs PROGRAM`).
 //!
 //! **Restrictions.** There is no network and there are no threads. Time comes only from [`context::timestamp_us`],
 //! randomness from [`context::seed`], and files from [`capsules`]. A hash map's iteration order is the same on every

@@ -1,4 +1,4 @@
-//! Logging. `althing logs PROGRAM` shows the lines. They are not part of the state.
+//! Logging. `althing program logs PROGRAM` shows the lines. They are not part of the state.
 //!
 //! Use the macros [`debug!`](crate::debug!), [`info!`](crate::info!), [`warn!`](crate::warn!) and
 //! [`error!`](crate::error!).

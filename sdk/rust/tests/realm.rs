@@ -1,8 +1,6 @@
 //! Tests that the in-memory realm enforces the same rules as a real one.
 #![allow(clippy::unwrap_used)]
 
-pub mod released;
-
 use althing_sdk::{
     Contract, Kind, Migrate, Reply, Result, bail, context, contract, crypto, db, ensure, events,
     methods, programs, reply, testing::Realm,

@@ -82,9 +82,9 @@ pub(crate) fn stop(node: Node) -> Result<()> {
     fs::remove_dir_all(&node.launch.data).context("removing a directory")
 }
 
-/// Runs `althing capsule put` and returns its throughput in bytes per second.
+/// Runs `althing file put` and returns its throughput in bytes per second.
 pub(crate) fn put(node: &Node, data: &Data, path: &str) -> Result<f64> {
-    data.speed_of(|| node.althing(&["capsule", "put", &data.file.to_string_lossy(), path]))
+    data.speed_of(|| node.althing(&["file", "put", &data.file.to_string_lossy(), path]))
 }
 
 /// Waits until all capsules are fully replicated and no background work is pending.

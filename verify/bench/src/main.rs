@@ -387,3 +387,7 @@ fn sections(asked: &[String]) -> Result<String> {
     );
     Ok(letters)
 }
+
+// A dependency for the sake of its features alone.
+#[cfg(test)]
+use althing_one_build as _;

@@ -29,6 +29,7 @@ pub(crate) enum Jobs {
     Retry(u64),
     Configure(Rules),
     Schedule(Schedule),
+    Reschedule { schedule: Schedule, keep: Vec<String> },
     Unschedule(String),
 }
 
@@ -117,7 +118,11 @@ impl Jobs {
             Self::Cancel(id) => jobs::cancel(id),
             Self::Retry(id) => jobs::retry(id),
             Self::Configure(rules) => rules.get(),
-            Self::Schedule(schedule) => schedule.get()?,
+            Self::Schedule(schedule) => jobs::schedule(&schedule.get()?),
+            Self::Reschedule { schedule, keep } => {
+                let schedule = Some(schedule.get()?);
+                jobs::reschedule(&v1::JobScheduleChange { schedule, keep, revision: None })
+            }
             Self::Unschedule(name) => jobs::unschedule(name),
         })
     }
@@ -181,8 +186,8 @@ impl Rules {
 }
 
 impl Schedule {
-    fn get(self) -> Result<v1::Instruction> {
-        Ok(jobs::schedule(&v1::JobSchedule {
+    fn get(self) -> Result<v1::JobSchedule> {
+        Ok(v1::JobSchedule {
             spec: Some(spec(self.name.clone())),
             name: self.name,
             cron: self.cron,
@@ -190,7 +195,7 @@ impl Schedule {
             zone_name: String::new(),
             missed: variant(self.missed.as_deref().unwrap_or("one"), Missed::from_str_name)?,
             overlap: variant(self.overlap.as_deref().unwrap_or("skip"), Overlap::from_str_name)?,
-        }))
+        })
     }
 }
 

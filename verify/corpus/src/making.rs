@@ -6,11 +6,11 @@ use crate::{
     jobs::Fences,
     log::{Log, LogBuilder, Step, key},
     scenario::{
-        Bytes, Comparison, Condition, Flaw, Grant, Instruction, Member, Op, Package, Rules,
+        Bytes, Comparison, Condition, Device, Flaw, Grant, Instruction, Member, Op, Package, Rules,
         Scenario, Swap, Text, Topic,
     },
 };
-use althing_protocol::{Hash, ImageClaim, JoinToken, actor, sys, v1};
+use althing_protocol::{Hash, ImageClaim, JoinToken, SYS, actor, people, sys, v1};
 use anyhow::{Context, Result, bail};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use std::collections::BTreeMap;
@@ -127,6 +127,8 @@ impl ScenarioCompiler {
             I::Revoke { id } => sys::revoke(*id),
             I::RoleAdd { role, member } => sys::role_add(&role_member(role, member)),
             I::RoleRemove { role, member } => sys::role_remove(&role_member(role, member)),
+            I::AddDevice(device) => device.get(),
+            I::SignOut { device } => people::sign_out(&key(device).public()),
             I::Stage(package) => self.stage(package)?,
             I::Activate { program, guest } => self.activate(program, guest)?,
             I::Deploy(package) => {
@@ -267,6 +269,22 @@ impl Grant {
             exclusive: self.exclusive,
             expires_us: self.expires_us,
         }))
+    }
+}
+
+impl Device {
+    fn get(&self) -> v1::Instruction {
+        let limit = |prefix: &String| v1::Grant {
+            program: SYS.into(),
+            method: "put".into(),
+            prefix: prefix.as_str().into(),
+            ..v1::Grant::default()
+        };
+        people::add_device(&v1::DeviceAdd {
+            limits: self.puts_at.iter().map(limit).collect(),
+            code_ends_us: self.code_ends_us,
+            ..v1::DeviceAdd::new(&key(&self.device), &key(&self.person).public(), &self.device)
+        })
     }
 }
 

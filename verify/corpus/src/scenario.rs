@@ -160,6 +160,10 @@ pub(crate) enum Instruction {
         role: String,
         member: String,
     },
+    AddDevice(Device),
+    SignOut {
+        device: String,
+    },
     Stage(Package),
     Activate {
         program: String,
@@ -290,6 +294,18 @@ pub(crate) struct Grant {
     pub(crate) exclusive: bool,
     #[serde(default)]
     pub(crate) expires_us: u64,
+}
+
+/// A key that is to sign for a person. Both are given by name.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Device {
+    pub(crate) device: String,
+    pub(crate) person: String,
+    /// Limits the device to `sys/put` there.
+    pub(crate) puts_at: Option<String>,
+    #[serde(default)]
+    pub(crate) code_ends_us: u64,
 }
 
 /// Who may manage a program, and whose images it accepts. Keys are given by name.

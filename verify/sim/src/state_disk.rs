@@ -2,7 +2,7 @@
 
 use crate::chance::Chance;
 use crate::power::{Crash, Power};
-use althing_state::StorageBackend;
+use althing_state::{BackendError, StorageBackend};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -92,33 +92,34 @@ impl OpenFile {
 }
 
 impl StorageBackend for OpenFile {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.disk.lock().current.len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let file = self.disk.lock();
         let start = offset as usize;
         let bytes = file.current.get(start..start + out.len());
-        out.copy_from_slice(bytes.ok_or(io::ErrorKind::UnexpectedEof)?);
+        out.copy_from_slice(bytes.ok_or_else(|| io::Error::from(io::ErrorKind::UnexpectedEof))?);
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.change(Change::SetLen(len))
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
+        Ok(self.change(Change::SetLen(len))?)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.power.sync(&mut || {
             let mut file = self.disk.lock();
             for change in std::mem::take(&mut file.pending) {
                 make(&mut file.stable, &change);
             }
-        })
+        })?;
+        Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.change(Change::Write(offset, data.to_vec()))
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        Ok(self.change(Change::Write(offset, data.to_vec()))?)
     }
 }
 

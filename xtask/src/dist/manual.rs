@@ -4,8 +4,10 @@ use super::{at, copy, read, write};
 use crate::{Result, checkout::root};
 use std::{fs, path::Path};
 
-/// Copies `docs/` into the directory `to`.
+/// Copies `docs/` and the changelog, which has the steps of an upgrade, into the directory `to`.
 pub(super) fn install(to: &Path) -> Result<()> {
+    let changelog = read(&root().join("CHANGELOG.md"))?;
+    write(&to.join("CHANGELOG.md"), &changelog.replace("](docs/", "]("))?;
     copy_folder(&root().join("docs"), to, "../")
 }
 

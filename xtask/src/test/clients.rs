@@ -78,12 +78,12 @@ fn check_python(bin: &Path) -> Result<()> {
     run(Command::new(bin.join("mypy"))
         .arg("--cache-dir")
         .arg(cache.join("mypy-clients"))
-        .args([".", "../generate.py", "../aliases.py"])
+        .args([".", "../generate.py"])
         .current_dir(clients.join("python")))?;
     run(Command::new(bin.join("ruff"))
         .args(["check", "--config", "python/pyproject.toml", "--cache-dir"])
         .arg(cache.join("ruff"))
-        .args(["python", "generate.py", "aliases.py"])
+        .args(["python", "generate.py"])
         .current_dir(clients))
 }
 

@@ -31,7 +31,7 @@ const SKIPPED: [&str; 9] = [
 
 /// Paths that are allowed to match on error messages, each with a justification.
 const ALLOWED: &[(&str, &str)] = &[
-    ("crates/protocol/src/released.rs", "outcomes and released nodes give only words"),
+    ("crates/protocol/src/phrases.rs", "outcomes give only words"),
     ("dashboard/src/released.ts", "the error of a user's program is its own text"),
     ("crates/protocol/src/error.rs", "separates the thing, the reason and the remedy"),
     ("crates/tools/scenario", "a user's test names the words that it expects"),

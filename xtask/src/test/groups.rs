@@ -62,17 +62,10 @@ const CORE_FAULTS: Step = suite(
 .guests(&["guests/placement"])
 .needs(&[UTILITIES]);
 
-const CORE_RELEASES: Step = suite(
-    "slow tests: core releases",
-    &[
-        part("commands", "releases::"),
-        part("commands", "third_release::"),
-        part("house", "fourth_release::"),
-    ],
-)
-.after(&[&BUILD_PROGRAMS])
-.guests(&["guests/placement", "guests/relay", "guests/wc", "extensions/receipts"])
-.needs(&[UTILITIES, MOSQUITTO]);
+const CORE_RELEASES: Step = suite("slow tests: core releases", &[part("commands", "releases::")])
+    .after(&[&BUILD_PROGRAMS])
+    .guests(&["guests/placement", "guests/relay", "guests/wc", "extensions/receipts"])
+    .needs(&[UTILITIES, MOSQUITTO]);
 
 const CLUSTER: Step = suite("slow tests: cluster", &[rest("faults")])
     .guests(&[
@@ -141,9 +134,11 @@ const EXTENSIONS: Step =
             ],
         );
 
-const APPS: Step = suite("slow tests: apps", &[part("faults", "apps::")])
-    .guests(&["foreign/axum", "foreign/hello", "foreign/python", "foreign/hono"])
-    .optional(8, &["*/apps*", "crates/features/extensions", "crates/cli/tests/foreign"]);
+const APPS: Step =
+    suite("slow tests: apps", &[part("faults", "apps::"), part("faults", "greedy::")])
+        .guests(&["foreign/axum", "foreign/hello", "foreign/python", "foreign/hono"])
+        .needs(&[UTILITIES])
+        .optional(8, &["*/apps*", "crates/features/extensions", "crates/cli/tests/foreign"]);
 
 const MAIL: Step =
     suite("slow tests: mail", &[part("faults", "outside::mail::"), part("manual", "mail")])
@@ -164,7 +159,7 @@ const WASI_COMMANDS: Step =
 
 const SENSORS: Step =
     suite("slow tests: sensors", &[rest("house"), rest("broker"), rest("modules")])
-        .guests(&["guests/alarm", "guests/token", "extensions/probe", "plugins"])
+        .guests(&["guests/token", "extensions/probe", "plugins"])
         .needs(&[UTILITIES, MOSQUITTO, PROMETHEUS, NODE])
         .optional(
             5,

@@ -1,6 +1,6 @@
 //! Lints and other static checks.
 
-use super::{report, runner::untested, semver::PUBLIC_CRATES, workspace};
+use super::{report, runner::untested, workspace};
 use crate::{
     Result,
     bench::EXTISM,
@@ -12,6 +12,10 @@ use crate::{
 };
 use std::{env, path::PathBuf, process::Command};
 
+/// The crates that programs outside this repository use.
+const PUBLIC_CRATES: [&str; 5] =
+    ["althing-protocol", "althing-operations", "althing-rpc", "althing-client", "althing-sdk"];
+
 /// Crates that the deterministic core must not depend on, even transitively.
 const IMPURE: &[(&str, &str)] = &[
     ("tokio", "an async runtime"),
@@ -20,7 +24,6 @@ const IMPURE: &[(&str, &str)] = &[
     ("smol", "an async runtime"),
     ("rand", "chance comes from the log"),
     ("openraft", "the log drives the machine"),
-    ("raft-log", "the log drives the machine"),
     ("hyper", "the network"),
     ("tonic", "the network"),
     ("axum", "the network"),

@@ -10,8 +10,7 @@ use crate::{
 use std::{fs, process::Command};
 
 /// The guests that the quick tests run. A test builds a missing guest itself, but does not rebuild an outdated one.
-const QUICK_TEST_GUESTS: [&str; 16] = [
-    "guests/alarm",
+const QUICK_TEST_GUESTS: [&str; 15] = [
     "guests/counter",
     "guests/counter-js",
     "guests/counter-python",

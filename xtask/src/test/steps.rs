@@ -2,7 +2,7 @@
 
 use super::{
     budget::Optional,
-    error_texts, features, groups, layers, lints, packages, semver,
+    error_texts, features, groups, layers, lints, packages,
     suite::{self, Part},
     workspace,
 };
@@ -105,10 +105,8 @@ pub(super) const QUICK: &[&Step] = &[
     &tests("one build for all commands", features::check),
 ];
 
-/// Steps that run only when requested by name. The last three prepare a checkout for running slow tests with plain
-/// `cargo test`.
+/// Steps that run only when requested by name. They prepare a checkout for running slow tests with plain `cargo test`.
 const BY_NAME: &[&Step] = &[
-    &build("semver", semver::check),
     &build("build of the slow tests", workspace::build_slow).after(&[&BUILD_PROGRAMS]),
     &build("all guests", || Ok(Tested::default())).after(&[&BUILD_ALTHING]).guests(guests::ALL),
     &build("servers and models", groups::provide_tools),

@@ -1,6 +1,6 @@
 //! Additions to the user's Rust toolchain.
 
-use super::{conda, debian, install_once};
+use super::{conda, install_once};
 use crate::{
     Result,
     checkout::cargo,
@@ -9,15 +9,8 @@ use crate::{
 use std::{fs, path::PathBuf, process::Command};
 
 const NEXTEST: &str = "cargo-nextest=0.9.132";
-/// Debian's toolchain packages, including the standard library source. `althing build` uses them as a fallback.
-const DEBIAN_TOOLCHAIN: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
 
-pub(super) fn provide_wasm() -> Result<()> {
-    provide_target("wasm32-unknown-unknown")
-        .or_else(|remedy| debian::provide(&DEBIAN_TOOLCHAIN, &remedy))
-}
-
-pub(super) fn provide_target(target: &str) -> Result<()> {
+pub(crate) fn provide_target(target: &str) -> Result<()> {
     if has_target(target) {
         return Ok(());
     }

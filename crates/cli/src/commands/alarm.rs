@@ -1,11 +1,15 @@
 //! `althing alarm`: notifications for out-of-range readings, missing readings and problems.
 
-use super::{packages, readings, word};
+use super::{job::one_of, readings, word};
 use crate::{prelude::*, values};
 use althing_alarms::{
-    AlarmDetails, AlarmNotice, AlarmShown, AlarmState, DeliveryShown, DeliveryState, INSTALL,
-    api::{ALARM_LIST, ALARM_REMOVE, ALARM_SET, ALARM_SHOW, ALARM_TRY, Limit, NameInput, SetInput},
+    AlarmDetails, AlarmNotice, AlarmShown, AlarmState, DeliveryShown, DeliveryState,
+    api::{
+        ALARM_LIST, ALARM_REMOVE, ALARM_SET, ALARM_SHOW, ALARM_TRY, NameInput, SensorState,
+        SetInput,
+    },
 };
+use althing_operations::edit::{Edit, Patch};
 
 /// Get notified about out-of-range readings, missing readings or problems
 #[derive(Debug, clap::Subcommand)]
@@ -14,7 +18,9 @@ An active alarm is shown on the first page and in `althing status`. Webhooks and
 are notified once when it starts, and once when it ends.
 
 Examples:
-  althing alarm set freezer kitchen/dht22/temperature --above -15 --silent --for 10m --webhook phone
+  althing alarm set freezer kitchen/dht22/temperature --above -15 --for 10m --webhook phone
+  althing alarm set freezer --above -12
+  althing alarm set leak mqtt-in/cellar/leak --is on --webhook phone
   althing alarm set house --needs --webhook phone
   althing alarm try freezer
   althing alarm list
@@ -33,27 +39,32 @@ pub(crate) enum Command {
     Remove(Named),
 }
 
-/// Set an alarm, or replace its whole rule
+/// Set an alarm, or change the parts of its rule that you name
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("condition").required(true).multiple(true))]
 pub(crate) struct Set {
     /// The alarm's name (a-z 0-9 - _)
     name: String,
     /// The series, as `althing readings list` shows it
-    #[arg(value_name = "NODE/PLUGIN/NAME", required_unless_present = "needs")]
+    #[arg(value_name = "NODE/PLUGIN/NAME")]
     series: Option<String>,
     /// Report each problem that `althing status` shows, when it starts and when it ends
-    #[arg(long, group = "condition", conflicts_with_all = ["series", "above", "below", "silent"])]
+    #[arg(long, conflicts_with_all = ["series", "above", "below", "is", "silent"])]
     needs: bool,
     /// Trigger above this value; in the unit of the series
-    #[arg(long, value_name = "NUMBER", allow_hyphen_values = true, group = "condition")]
+    #[arg(long, value_name = "NUMBER", allow_hyphen_values = true)]
     above: Option<String>,
     /// Trigger below this value
-    #[arg(long, value_name = "NUMBER", allow_hyphen_values = true, group = "condition")]
+    #[arg(long, value_name = "NUMBER", allow_hyphen_values = true)]
     below: Option<String>,
-    /// Trigger when the series has no values
-    #[arg(long, group = "condition")]
+    /// For a sensor that is on or off: trigger in this state
+    #[arg(long, conflicts_with_all = ["above", "below"], value_parser = one_of::<SensorState>(["on", "off"]))]
+    is: Option<SensorState>,
+    /// Trigger when the series has no values, as a new alarm does
+    #[arg(long)]
     silent: bool,
+    /// Do not trigger when the series has no values
+    #[arg(long, conflicts_with = "silent")]
+    not_silent: bool,
     /// How long the condition must last before the alarm starts, like 10m [default: 0s; 20s with --needs]
     #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
     lasting: Option<u64>,
@@ -66,6 +77,9 @@ pub(crate) struct Set {
     /// Publish to the broker set with `althing mqtt set`
     #[arg(long)]
     mqtt: bool,
+    /// Start afresh, and forget the limits and receivers that you do not name
+    #[arg(long)]
+    replace: bool,
 }
 
 #[derive(Debug, clap::Args)]
@@ -98,23 +112,23 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn set(remote: &Remote, args: Set) -> Outcome {
-    let Set { name, series, needs, above, below, silent, lasting, calm, webhooks, mqtt } = args;
-    let input = SetInput {
-        name: name.clone(),
-        series: series.clone().unwrap_or_default(),
-        needs,
-        above: above.map(Limit::Text),
-        below: below.map(Limit::Text),
-        silent,
-        for_seconds: lasting,
-        calm_seconds: calm,
-        webhooks,
-        mqtt,
-    };
-    let alarm = set_with_program(remote, &input).await?;
-    if let Some(series) = &series {
-        note_stale(remote, series).await;
+    let patch = Patch::default()
+        .with("series", args.series)
+        .with("needs", args.needs.then_some(true))
+        .with("above", args.above)
+        .with("below", args.below)
+        .with("is", args.is)
+        .with("silent", (args.silent || args.not_silent).then_some(args.silent))
+        .with("for_seconds", args.lasting)
+        .with("calm_seconds", args.calm)
+        .with("webhooks", Some(args.webhooks).filter(|webhooks| !webhooks.is_empty()))
+        .with("mqtt", args.mqtt.then_some(true));
+    let input = SetInput { name: args.name, edit: Edit::new(patch, args.replace) };
+    let alarm = remote.answer(ALARM_SET, &input).await?;
+    if !alarm.needs {
+        note_stale(remote, &alarm.series).await;
     }
+    let name = &alarm.name;
     remote.out.show(&alarm, || {
         format!(
             "{name}: triggers when {}; reported via {}",
@@ -137,23 +151,6 @@ async fn note_stale(remote: &Remote, series: &str) {
     }
 }
 
-/// Sets the alarm, installing its program if needed. The rule is validated first, so typos are reported before the
-/// build.
-async fn set_with_program(remote: &Remote, input: &SetInput) -> Result<Answer<AlarmShown>> {
-    let refusal = match remote.answer(ALARM_SET, input).await {
-        Err(error) if error.kind == Kind::Conflict => error,
-        set => return set,
-    };
-    let hindrance = remote.send_if_offered(ALARM_LIST).await?.and_then(|list| list.hindrance);
-    if hindrance.is_none_or(|hindrance| hindrance.command != INSTALL) {
-        return Err(refusal);
-    }
-    packages::install_if_missing(remote, "alarm").await.map_err(|error| {
-        Error::new(error.kind, format!("{}; that failed here: {}", refusal.message, error.message))
-    })?;
-    remote.answer(ALARM_SET, input).await
-}
-
 async fn list(remote: &Remote) -> Outcome {
     let list = remote.answer(ALARM_LIST, &Nothing {}).await?;
     remote.out.show(&list, || {
@@ -161,14 +158,7 @@ async fn list(remote: &Remote) -> Outcome {
             vec![alarm.name.clone(), state(alarm), alarm.rule.clone(), receivers(alarm)]
         };
         let head = ["ALARM", "STATE", "TRIGGERS WHEN", "REPORTED VIA"];
-        let alarms = table(&head, list.alarms.iter().map(row), "no alarms");
-        match list.hindrance.as_ref().filter(|_| list.stalled > 0) {
-            Some(it) => format!(
-                "{alarms}\n\nNo alarm on a series can trigger: {}. Run: {}",
-                it.reason, it.command
-            ),
-            None => alarms,
-        }
+        table(&head, list.alarms.iter().map(row), "no alarms")
     })
 }
 

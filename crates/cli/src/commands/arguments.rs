@@ -28,7 +28,7 @@ const QUERY: (&str, &str, &str) = ("query", "queries", "a query");
 pub(super) async fn check(remote: &Remote, by: By, call: &CallInput) -> Result<()> {
     let wanted = DescribeInput { program: call.program.clone() };
     let asked = remote.send(PROGRAM_DESCRIBE, &wanted);
-    // Ignore failures: older nodes lack this operation, and the caller may not have permission to use it.
+    // Ignore failures: the caller may not have permission to read the description.
     match tokio::time::timeout(DESCRIPTION_WAIT, asked).await {
         Ok(Ok(program)) => {
             compare(&program.description.unwrap_or_default(), by, &PROGRAM_CALL.encode(call)?)

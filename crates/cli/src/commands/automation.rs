@@ -11,7 +11,7 @@ use super::{
 use crate::prelude::*;
 use althing_automations::api::{
     AUTOMATION_LIST, AUTOMATION_PAUSE, AUTOMATION_REMOVE, AUTOMATION_SET, AUTOMATION_SHOW,
-    AUTOMATION_TRY, AutomationEvent, AutomationShown, NameInput, PauseInput, TryInput,
+    AUTOMATION_TRY, AutomationEvent, AutomationShown, NameInput, PauseInput, SetInput, TryInput,
 };
 use althing_node::api::{TitleKind, Titles};
 use flags::Rule;
@@ -26,13 +26,14 @@ Put a topic with a space in quotes: --on 'mqtt \"zigbee2mqtt/Living room/set\" O
 Examples:
   althing automation set dry --series cellar/dht22/humidity --above 65 --on 'mqtt plug/POWER ON'
   althing automation set porch --at sunset --place 52.5,13.4 --on 'switch lamp on'
+  althing automation set dry --above 70
   althing automation try dry";
 
 /// Switch devices based on a series, the time of day, or a problem
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = ACTIONS)]
 pub(crate) enum Command {
-    /// Set an automation, or replace its whole rule
+    /// Set an automation, or change the parts of its rule that you name
     #[command(after_help = ACTIONS)]
     Set(Rule),
     /// List the automations and their states
@@ -48,7 +49,7 @@ pub(crate) enum Command {
         #[arg(long)]
         days: Option<u64>,
     },
-    /// Pause an automation; its device stays as it is, unless other rules switch it
+    /// Pause an automation; a device that only it holds returns to its safe state
     Pause(Named),
     /// Resume an automation that was paused, or stopped because of a loop
     Resume(Named),
@@ -61,7 +62,7 @@ pub(crate) enum Command {
     },
     /// Take over an automation, so it runs with your permissions instead of its author's
     Adopt(Named),
-    /// Remove an automation; its device stays as it is, unless other rules switch it
+    /// Remove an automation; a device that only it holds returns to its safe state
     #[command(alias = "remove")]
     Rm(Named),
 }
@@ -90,7 +91,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             return titles::rename(&remote, TitleKind::Automation, id, id, &title).await;
         }
         Command::Adopt(Named { name }) => {
-            remote.answer(AUTOMATION_SET, &find(&remote, name).await?.rule).await?
+            let name = find(&remote, name).await?.rule.name.clone();
+            remote.answer(AUTOMATION_SET, &SetInput::adoption(name)).await?
         }
         Command::Rm(Named { name }) => {
             let name = id_of(&remote, name).await?;
@@ -100,12 +102,12 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::List => return list(&remote).await,
         Command::Try { rule, days } => return try_rule(&remote, rule, days).await,
     };
-    let titles = titles::all(&remote).await?;
+    let titles = titles::all(&remote).await;
     remote.out.show(&one, || in_words(&one, &titles))
 }
 
 async fn known(remote: &Remote) -> Result<Vec<Known>> {
-    let mut titles = titles::all(remote).await?.automations;
+    let mut titles = titles::all(remote).await.automations;
     let all = remote.send(AUTOMATION_LIST, &Nothing {}).await?.automations.into_iter();
     Ok(all.map(|one| Known { title: titles.remove(&one.rule.name), id: one.rule.name }).collect())
 }
@@ -127,8 +129,7 @@ async fn find(remote: &Remote, typed: String) -> Result<Answer<AutomationShown>>
     remote.answer(AUTOMATION_SHOW, &NameInput { name: id_of(remote, typed).await? }).await
 }
 
-async fn set(remote: &Remote, rule: Rule) -> Result<Answer<AutomationShown>> {
-    let mut rule = rule.whole(remote).await?;
+async fn set(remote: &Remote, mut rule: Rule) -> Result<Answer<AutomationShown>> {
     let mut new_title = None;
     if titles::is_title(&rule.name) {
         let known = known(remote).await?;
@@ -137,26 +138,22 @@ async fn set(remote: &Remote, rule: Rule) -> Result<Answer<AutomationShown>> {
             None => titles::new_id(new_title.insert(rule.name), "automation", &known)?,
         };
     }
-    let stored = remote.answer(AUTOMATION_SET, &rule).await?;
+    let rule = rule.edit(remote).await?;
+    let devices = device::ask_for_safe_states(remote, &flags::topics(&rule)).await?;
+    let stored = remote.answer(AUTOMATION_SET, &SetInput { rule, devices }).await?;
+    let rule = &stored.rule;
     if let Some(title) = new_title {
         let titled = titles::set(remote, TitleKind::Automation, &rule.name, &title).await;
         titled.map_err(|error| {
             error.at(format!("automation {} is set, but not its name", rule.name))
         })?;
     }
-    let mut has_changed = false;
-    for unnamed in stored.devices.iter().filter(|device| device.safe.is_none()) {
-        match device::name_safe_state(remote, &unnamed.name, None, None).await {
-            Ok(_) => has_changed = true,
-            Err(error) => remote.out.note(&error.message),
-        }
-    }
-    if has_changed { find(remote, rule.name).await } else { Ok(stored) }
+    Ok(stored)
 }
 
 async fn list(remote: &Remote) -> Outcome {
     let list = remote.answer(AUTOMATION_LIST, &Nothing {}).await?;
-    let titles = titles::all(remote).await?;
+    let titles = titles::all(remote).await;
     let row = |it: &AutomationShown| {
         vec![name(it, &titles), state(it), titles::in_text(&titles, &it.sentence)]
     };
@@ -196,14 +193,13 @@ fn in_words(one: &AutomationShown, titles: &Titles) -> String {
     format!("{}\n\n{}", fields(&pairs), events(&one.history, titles, "no history"))
 }
 
-async fn try_rule(remote: &Remote, rule: Rule, days: Option<u64>) -> Outcome {
-    let rule = if rule.is_only_a_name() {
-        find(remote, rule.name).await?.rule.clone()
-    } else {
-        rule.whole(remote).await?
-    };
+async fn try_rule(remote: &Remote, mut rule: Rule, days: Option<u64>) -> Outcome {
+    if titles::is_title(&rule.name) {
+        rule.name = titles::find(&rule.name, &known(remote).await?)?.unwrap_or(rule.name);
+    }
+    let rule = rule.edit(remote).await?;
     let trial = remote.answer(AUTOMATION_TRY, &TryInput { rule, days }).await?;
-    let titles = titles::all(remote).await?;
+    let titles = titles::all(remote).await;
     let more = if trial.truncated { "\nthere are more events; try fewer --days" } else { "" };
     remote
         .out

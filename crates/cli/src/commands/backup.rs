@@ -27,7 +27,7 @@ Examples:
   althing backup s3://house/althing
   althing backup /mnt/usb/althing/ --check")]
 pub(crate) struct Args {
-    /// FILE, FOLDER/ or s3://BUCKET/FOLDER [default: the backup.to setting]
+    /// FILE, FOLDER/ or s3://BUCKET/FOLDER [default: that of the schedule]
     place: Option<String>,
     /// Leave out the contents of files
     #[arg(long, conflicts_with_all = ["list", "check"])]
@@ -35,6 +35,9 @@ pub(crate) struct Args {
     /// Add the secret keys of the node and of its callers, so that their tokens work after a restore
     #[arg(long, conflicts_with_all = ["list", "check"])]
     secrets: bool,
+    /// Back up even if the realm has no recovery key; anybody who gets the backup can then read it
+    #[arg(long, conflicts_with_all = ["list", "check"])]
+    unencrypted: bool,
     /// List the backups at this location instead of taking one
     #[arg(long, conflicts_with = "check")]
     list: bool,
@@ -51,8 +54,19 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if !args.list && !args.check {
         return take(context, args).await;
     }
-    let place = place(context, args.place.as_deref())?;
+    let named = match args.place {
+        None => folder_of_schedule(context).await,
+        named => named,
+    };
+    let place = place(context, named.as_deref())?;
     if args.list { list(context, place).await } else { check(context, place, args.id).await }
+}
+
+/// Asks the node for the schedule's folder, if that is on this machine. Lists and checks also work without a node.
+async fn folder_of_schedule(context: &Context) -> Option<String> {
+    let status = context.own_remote().await.ok()?.send(BACKUP_STATUS, &Nothing {}).await.ok()?;
+    let shown = status.settings.filter(|it| it.is_reached_here && !it.settings.is_for_bucket())?;
+    Some(shown.settings.to)
 }
 
 /// Rejects a word that looks like a subcommand. It would be taken as a file name, and the whole realm written there.
@@ -73,8 +87,8 @@ fn reject_subcommand_name(place: &str) -> Result<()> {
 
 async fn take(context: &Context, args: Args) -> Outcome {
     context.refuse_key("backups")?;
-    let mut input =
-        TakeInput { to: None, s3: None, no_capsules: args.no_capsules, secrets: args.secrets };
+    let Args { no_capsules, secrets, unencrypted, .. } = args;
+    let mut input = TakeInput { to: None, s3: None, no_capsules, secrets, unencrypted };
     match args.place.as_deref() {
         Some(bucket) if is_bucket(bucket) => {
             // If no S3 endpoint is configured locally, the node uses its own settings.

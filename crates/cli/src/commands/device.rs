@@ -26,6 +26,7 @@ Examples:
   althing device safe heater off
   althing device show heater
   althing device switch valve off --for 3h
+  althing device switch valve on --for ever
   althing device release valve")]
 pub(crate) struct Args {
     #[command(subcommand)]
@@ -48,9 +49,15 @@ enum Command {
         /// How long a manual override lasts [default: unchanged, or 1h]
         #[arg(long, value_name = "DURATION", value_parser = seconds)]
         by_hand: Option<u64>,
+        /// If it is outside that state now, like an open valve, keep it there until you say otherwise
+        #[arg(long)]
+        keep: bool,
+        /// Whether the role household may switch it [default: unchanged, or false]
+        #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
+        household: Option<bool>,
     },
     Switch(switch::Args),
-    /// End a manual override, so the device's rules take over
+    /// End a manual override, so the device's rules take over, or else its safe state
     Release(Named),
 }
 
@@ -78,19 +85,40 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             remote.out.note(&after_release(&device));
             device
         }
-        Command::Safe { device, state, by_hand } => {
-            let device = name_safe_state(remote, &device.device, state, by_hand).await?;
-            if device.safe != Some(SafeState::None) {
-                let state = safe_state(&device);
-                remote.out.note(&format!("it is switched {state} whenever a sensor of its rules fails, and nobody can overrule a rule that wants it {state}"));
+        Command::Safe { device, state, by_hand: by_hand_seconds, keep, household } => {
+            let settings = settings(remote, find(remote, &device.device).await?, state)?;
+            let input = DeviceSetInput { by_hand_seconds, keep, household, ..settings };
+            let device = remote.answer(SWITCH_CONFIGURE, &input).await?;
+            if let Some(note) = after_naming(&device) {
+                remote.out.note(&note);
             }
             return remote.out.show(&device, || {
                 format!("device {}: its safe state is {}", device.name, safe_state(&device))
             });
         }
     };
-    let titles = titles::all(remote).await?;
+    let titles = titles::all(remote).await;
     remote.out.show(&device, || in_words(&device, &titles))
+}
+
+fn after_naming(device: &DeviceShown) -> Option<String> {
+    let DeviceShown { name, reported, .. } = device;
+    let outside = match device.safe? {
+        SafeState::On => Position::Off,
+        SafeState::Off => Position::On,
+        SafeState::None => return None,
+    };
+    let state = safe_state(device);
+    Some(if *reported == outside.to_string() && device.desired != Some(outside) {
+        format!(
+            "nothing holds it {outside}, so it is switched {state} now; to keep it {outside}, run `althing device switch \
+             {name} {outside} --for ever`"
+        )
+    } else {
+        format!(
+            "it is {state} unless a running rule or a change by hand holds it {outside}, and whenever a sensor of its rules fails"
+        )
+    })
 }
 
 fn after_release(device: &DeviceShown) -> String {
@@ -112,14 +140,24 @@ async fn find(remote: &Remote, typed: &str) -> Result<Switch> {
     .await
 }
 
-/// Sets a device's safe state. Prompts for it on a terminal if `state` is `None`.
-pub(super) async fn name_safe_state(
+/// On a terminal, asks for the safe state of each switch that is commanded at one of `topics` and has none.
+pub(super) async fn ask_for_safe_states(
     remote: &Remote,
-    typed: &str,
-    state: Option<String>,
-    by_hand_seconds: Option<u64>,
-) -> Result<Answer<DeviceShown>> {
-    let switch = find(remote, typed).await?;
+    topics: &[&str],
+) -> Result<Vec<DeviceSetInput>> {
+    let mut named = Vec::new();
+    if topics.is_empty() || !stdin().is_terminal() {
+        return Ok(named);
+    }
+    let devices = remote.send(SWITCH_LIST, &Nothing {}).await.into_iter().flat_map(|it| it.devices);
+    for device in devices.filter(|it| it.safe.is_none() && topics.contains(&&*it.command.topic)) {
+        named.push(settings(remote, Switch { name: device.name, command: device.command }, None)?);
+    }
+    Ok(named)
+}
+
+/// The settings that name `state` as the safe one. Prompts for it on a terminal if it is `None`.
+fn settings(remote: &Remote, switch: Switch, state: Option<String>) -> Result<DeviceSetInput> {
     let name = &switch.name;
     let state = state.or_else(|| ask(remote, &switch)).ok_or_else(|| {
         Error::invalid(format!("device {name}: needs a safe state; run `althing device safe {name} STATE`, with {CHOICES}"))
@@ -135,9 +173,13 @@ pub(super) async fn name_safe_state(
             )));
         }
     };
-    remote
-        .answer(SWITCH_CONFIGURE, &DeviceSetInput { name: switch.name, safe, by_hand_seconds })
-        .await
+    Ok(DeviceSetInput {
+        name: switch.name,
+        safe,
+        by_hand_seconds: None,
+        keep: false,
+        household: None,
+    })
 }
 
 fn ask(remote: &Remote, switch: &Switch) -> Option<String> {
@@ -156,7 +198,7 @@ fn ask(remote: &Remote, switch: &Switch) -> Option<String> {
 
 async fn list(remote: &Remote) -> Outcome {
     let list = remote.answer(SWITCH_LIST, &Nothing {}).await?;
-    let titles = titles::all(remote).await?;
+    let titles = titles::all(remote).await;
     let row = |it: &DeviceShown| {
         vec![
             name(it, &titles),
@@ -195,11 +237,10 @@ fn safe_state(device: &DeviceShown) -> String {
 
 /// Describes when a manual override expires and what happens then.
 pub(super) fn end_by_hand(device: &DeviceShown) -> Option<String> {
-    Some(format!(
-        "until {}. {}",
-        time(device.by_hand_until_ms?.saturating_mul(1_000)),
-        device.afterwards.as_ref()?
-    ))
+    let afterwards = device.afterwards.as_ref()?;
+    let end = device.by_hand_until_ms.map(|ms| time(ms.saturating_mul(1_000)));
+    let end = end.as_deref().unwrap_or("you say otherwise");
+    Some(format!("until {end}. {afterwards}").trim_end().to_owned())
 }
 
 fn in_words(device: &DeviceShown, titles: &Titles) -> String {
@@ -213,6 +254,7 @@ fn in_words(device: &DeviceShown, titles: &Titles) -> String {
         ("problem", device.problem.clone()),
         ("safe state", Some(safe_state(device))),
         ("name it", device.safe.is_none().then(|| format!("althing device safe {}", device.name))),
+        ("household", device.household.then(|| "may switch it".to_owned())),
         ("by hand", end_by_hand(device).or(usual_end)),
         ("hand back", device.releasable.then(|| format!("althing device release {}", device.name))),
     ];

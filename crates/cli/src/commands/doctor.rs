@@ -6,7 +6,6 @@ use althing_node::{
     outputs::doctor::{Checked, Diagnosis, Finding, TaskError, TaskStatus},
 };
 use althing_operations::Freshness;
-use althing_protocol::Cause;
 use std::{
     fs,
     os::unix::fs::MetadataExt as _,
@@ -97,24 +96,16 @@ async fn ask(context: &Context) -> Result<Diagnosis> {
     Ok(diagnosis)
 }
 
-/// Converts a failed diagnosis request into a finding. Permission errors are propagated.
+/// Converts a failed diagnosis request into a finding. Refusals are propagated.
 fn unanswered(error: Error) -> Result<Diagnosis> {
-    let (id, finding, remedy) = match error.kind {
-        Kind::NotFound if error.is(Cause::UnknownOperation) => (
-            "binary-too-old",
-            "The node is running an older binary, which has no checks.".to_owned(),
-            "Start the node again with this binary.",
-        ),
-        Kind::Unavailable | Kind::Internal => (
-            "no-answer",
-            format!("The node did not respond to the checks: {}.", error.message),
-            "If the node is starting, wait. Otherwise stop it, and run `althing doctor` on its machine.",
-        ),
-        _ => return Err(error),
-    };
+    if !matches!(error.kind, Kind::Unavailable | Kind::Internal) {
+        return Err(error);
+    }
     let check = "node".to_owned();
-    let id = id.to_owned();
-    let remedy = remedy.to_owned();
+    let id = "no-answer".to_owned();
+    let finding = format!("The node did not respond to the checks: {}.", error.message);
+    let remedy =
+        "If the node is starting, wait. Otherwise stop it, and run `althing doctor` on its machine.".to_owned();
     Ok(Diagnosis {
         is_running: false,
         checks: vec![Checked { check: check.clone(), seen: "No check has run.".into() }],

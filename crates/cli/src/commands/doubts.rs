@@ -3,7 +3,7 @@
 use super::{names::Names, rights::Rights, token::lifetime};
 use crate::context::Remote;
 use althing_operations::presets::{self, ON_KEYS, ReadyMade};
-use althing_operations::{Nothing, api::OPERATION_LIST};
+use althing_operations::{Nothing, api::OPERATION_LIST, misspelt_method};
 use althing_protocol::SYS;
 
 /// Warns if a keystore name shadows a token or machine of the same name.
@@ -60,20 +60,12 @@ pub(super) fn of_private_readings(path: &str) -> Option<String> {
     ))
 }
 
-/// Warns about misspelt methods. Only near matches are reported, because the list of known methods is incomplete.
+/// Warns about misspelt methods.
 pub(super) async fn of_methods(remote: &Remote, program: &str, methods: &str) -> Option<String> {
-    let is_usual = |method: &str| method == "*" || (program == SYS && ON_KEYS.contains(&method));
-    if ![SYS, "node"].contains(&program) || methods.split('|').all(is_usual) {
+    // The list of operations is long, and the usual methods need no look at it.
+    if methods.split('|').all(|it| it == "*" || (program == SYS && ON_KEYS.contains(&it))) {
         return None;
     }
     let all = remote.send(OPERATION_LIST, &Nothing {}).await.ok()?;
-    let grants = all.operations.iter().map(|it| &it.grant).filter(|it| it.program == program);
-    let known: Vec<_> = grants.flat_map(|grant| grant.methods()).collect();
-    let mut unknown = methods.split('|').filter(|it| !is_usual(it) && !known.contains(it));
-    unknown.find_map(|method| {
-        let is_near =
-            |it: &&&str| strsim::damerau_levenshtein(method, it) == 1 || it.starts_with(method);
-        let near = known.iter().find(is_near)?;
-        Some(format!("no operation requires {program}/{method}; did you mean {program}/{near}?"))
-    })
+    misspelt_method(&all.operations, program, methods)
 }

@@ -16,8 +16,8 @@ const WIDTH: usize = 72;
 
 /// Run an entry again on a copy of the state, and show what it did step by step
 ///
-/// First, the node rebuilds the state before the entry: it starts from a snapshot, or from the first
-/// entry, and runs all entries from there again. The more entries, the longer this takes. The realm
+/// First, the node rebuilds the state before the entry: it starts from the nearest of the snapshots
+/// that it keeps, and runs the entries from there again. A recent entry is explained fastest. The realm
 /// does not change. The exit code is 1 if the result differs from the result that the node recorded.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -153,20 +153,47 @@ fn call(shown: &CallShown, depth: usize) -> String {
 }
 
 fn change(shown: &ChangeShown) -> String {
-    let side =
-        |side: &Option<BytesShown>| side.as_ref().map_or_else(|| "nothing".to_owned(), bytes);
-    let key = bytes(&shown.key);
+    let skipped = shown.old.as_ref().zip(shown.new.as_ref()).map_or(0, same_start);
+    let side = |side: &Option<BytesShown>| {
+        side.as_ref().map_or_else(|| "nothing".to_owned(), |side| bytes(side, skipped))
+    };
+    let key = bytes(&shown.key, 0);
     let old = side(&shown.old);
     let new = side(&shown.new);
-    format!("    {} {key}: {old} -> {new}", shown.keyspace)
+    let change = match shown.differs {
+        Some(differs) if differs.bytes == 0 => format!("{new}, as before"),
+        Some(differs) if differs.bytes > WIDTH as u64 / 2 && is_cut(shown) => format!(
+            "{old} -> {new} (cut: the differences span {} bytes, from byte {})",
+            number(differs.bytes),
+            number(differs.offset)
+        ),
+        _ => format!("{old} -> {new}"),
+    };
+    format!("    {} {key}: {change}", shown.keyspace)
 }
 
-/// Formats bytes as quoted text or base64, with their length.
-fn bytes(shown: &BytesShown) -> String {
-    let start = |text: &str| preview(text.as_bytes(), WIDTH);
-    match (&shown.text, shown.base64.as_deref().unwrap_or_default()) {
-        (Some(text), _) => format!("\"{}\"", start(text)),
-        (None, base64) => format!("base64 {} ({})", start(base64), number(shown.bytes)),
+fn is_cut(shown: &ChangeShown) -> bool {
+    [&shown.old, &shown.new].into_iter().flatten().any(|side| characters(side).count() > WIDTH)
+}
+
+fn characters(shown: &BytesShown) -> std::str::Chars<'_> {
+    shown.text.as_ref().or(shown.base64.as_ref()).map_or("", String::as_str).chars()
+}
+
+/// How many characters to leave out so that the first difference is well within the line.
+fn same_start((old, new): (&BytesShown, &BytesShown)) -> usize {
+    let same = characters(old).zip(characters(new)).take_while(|(old, new)| old == new).count();
+    let fits = |side| characters(side).count() <= WIDTH;
+    if old == new || (fits(old) && fits(new)) { 0 } else { same.saturating_sub(WIDTH / 3) }
+}
+
+/// Formats bytes as quoted text or base64, without the first `skipped` characters.
+fn bytes(shown: &BytesShown, skipped: usize) -> String {
+    let dots = if skipped > 0 || shown.offset > 0 { "…" } else { "" };
+    let part = preview(String::from_iter(characters(shown).skip(skipped)).as_bytes(), WIDTH);
+    match shown.text {
+        Some(_) => format!("\"{dots}{part}\""),
+        None => format!("base64 {dots}{part} ({})", number(shown.bytes)),
     }
 }
 
@@ -264,6 +291,31 @@ mod tests {
             assert!(page.contains(line), "{line} in\n{page}");
         }
         assert!(page.contains("\n      db.put(") && !page.contains('\u{7}'), "{page}");
+    }
+
+    #[test]
+    fn a_change_late_in_a_value_is_shown() {
+        let value = |state: &str| {
+            let text = format!("{} state={state}", "x".repeat(100));
+            json!({"bytes": text.len(), "text": text})
+        };
+        let key = json!({"text": "k", "bytes": 1});
+        let write = json!({"keyspace": "a", "key": key, "old": value("on"), "new": value("off")});
+        let line = change(&serde_json::from_value(write).unwrap());
+        assert!(line.contains("x state=on\" -> \"…x") && line.ends_with("x state=off\""), "{line}");
+    }
+
+    #[test]
+    fn a_line_says_if_it_hides_a_difference_or_has_none() {
+        let line = |bytes: u64| {
+            let value = json!({"bytes": 5_000, "text": "x".repeat(1_024)});
+            let key = json!({"text": "k", "bytes": 1});
+            let differs = json!({"offset": 700, "bytes": bytes});
+            let write = json!({"keyspace": "a", "key": key, "old": value, "new": value, "differs": differs});
+            change(&serde_json::from_value(write).unwrap())
+        };
+        assert!(line(900).ends_with("span 900 bytes, from byte 700)"), "{}", line(900));
+        assert!(line(0).ends_with("as before"), "{}", line(0));
     }
 
     #[test]

@@ -18,7 +18,7 @@ use althing_operations::{
     sys::{AddInput, AddOutput, RevokeInput},
     text::{encode_base64, optional_bytes},
 };
-use althing_protocol::{ACTOR, Cause, SYS, grant::NOBODY, prefix, v1};
+use althing_protocol::{ACTOR, SYS, grant::NOBODY, prefix, v1};
 use std::time::Duration;
 
 /// Let a key, a role or a program use a method of a program
@@ -98,13 +98,9 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let names = Names::of(&remote).await;
     let subject = subject(&names, &args.subject)?;
     let prefix = new_prefix(&remote, args.prefix.as_deref()).await?;
-    let misspelt = doubts::of_methods(&remote, program, method).await;
-    if let Some(doubt) = misspelt.as_ref().filter(|_| args.exclusive) {
-        return Err(Error::invalid(format!("--exclusive: would protect nothing: {doubt}")).into());
-    }
     let doubts = [
         doubts::of_subject(&names, &args.subject),
-        misspelt,
+        doubts::of_methods(&remote, program, method).await,
         doubts::of_prefix(program, method, &prefix),
     ];
     let mut notes = Vec::new();
@@ -143,7 +139,7 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let output = add(&remote, &wanted).await?;
     match output.json["note"].as_str() {
         Some(note) => notes.push(printable(note).into_owned()),
-        // The node adds no preset if it is older, or if this client signs with its own key.
+        // The node adds no preset if this client signs with its own key.
         None => notes.extend(rights::add(&remote, preset).await?),
     }
     doubts.iter().flatten().for_each(|doubt| context.out.note(doubt));
@@ -201,7 +197,6 @@ pub(super) async fn spelling(remote: &Remote, path: String) -> Result<Spelling> 
         match remote.send(SPELLING_RESOLVE, &SpellingInput { path: path.clone() }).await {
             // The node still rejects an exclusive grant that would miss its folder.
             Err(error) if error.kind == Kind::Denied => {}
-            Err(error) if error.is(Cause::UnknownOperation) => {}
             answer => return answer,
         }
     }
@@ -227,7 +222,7 @@ pub(super) async fn add(remote: &Remote, grant: &admin::Grant) -> Result<Answer<
 
 /// Looks up the id of an identical grant. Returns `None` if there is none or the caller may not list grants.
 pub(super) async fn id_of(remote: &Remote, grant: &admin::Grant) -> Result<Option<u64>> {
-    let list = remote.send_if_offered(GRANT_LIST).await?;
+    let list = none_if(&[Kind::Denied], remote.send(GRANT_LIST, &Nothing {}).await)?;
     let is_it = |it: &admin::Grant| json!(it) == json!(admin::Grant { id: it.id, ..grant.clone() });
     Ok(list.and_then(|list| list.grants.into_iter().find(is_it)).map(|it| it.id))
 }
@@ -297,7 +292,7 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
             notes = authors::dependants(&remote, &[key]).await;
         }
     }
-    notes.extend(private::keep(&remote, &rights, &[args.id]).await);
+    notes.extend(private::keep(&remote, &[args.id]).await);
     let mark = ReadyMade::on_revocation(&rights.grants, args.id);
     // A caller who may not grant must still be able to revoke.
     notes.extend(rights::add(&remote, mark).await.unwrap_or_default());
@@ -309,19 +304,6 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
     }
     let output = remote.answer(GRANT_REVOKE, &RevokeInput { id: args.id }).await?;
     show_with_notes(context.out, output.json, format!("revoked grant {}", args.id), notes)
-}
-
-/// Revokes the grants `ids`. Returns notes about affected private folders, which remain private.
-pub(super) async fn revoke_all(
-    remote: &Remote,
-    rights: &Rights,
-    ids: &[u64],
-) -> Result<Vec<String>> {
-    let notes = private::keep(remote, rights, ids).await;
-    for &id in ids {
-        remote.send(GRANT_REVOKE, &RevokeInput { id }).await?;
-    }
-    Ok(notes)
 }
 
 /// Describes the grants still held by the removed `keys`, and revokes them if `revokes` is set.
@@ -348,7 +330,10 @@ pub(super) async fn left(
     let automations =
         authors::dependants(remote, &keys.iter().map(String::as_str).collect::<Vec<_>>()).await;
     let lines = if revokes {
-        let notes = revoke_all(remote, &rights, &left).await?;
+        let notes = private::keep(remote, &left).await;
+        for &id in &left {
+            remote.send(GRANT_REVOKE, &RevokeInput { id }).await?;
+        }
         [vec![format!("revoked its grants: {ids}")], automations, notes]
     } else {
         let fact = format!(

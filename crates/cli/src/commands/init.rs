@@ -7,7 +7,7 @@ use super::{
 };
 use crate::prelude::*;
 use althing_node::InitOptions;
-use althing_protocol::{PublicKey, SEMANTICS, SEMANTICS_FIRST};
+use althing_protocol::{PublicKey, SEMANTICS};
 use std::path::Path;
 
 /// Keystore name of the founder's key.
@@ -35,10 +35,6 @@ pub(crate) struct Args {
     /// Public key of the founder, or its name in the keystore [default: the key `founder`]
     #[arg(long, value_name = "KEY")]
     founder: Option<String>,
-    /// Semantics version. With a lower number, machines with an older binary can join
-    #[arg(long, value_name = "NUMBER", default_value_t = SEMANTICS)]
-    #[arg(value_parser = clap::value_parser!(u32).range(i64::from(SEMANTICS_FIRST)..=i64::from(SEMANTICS)))]
-    semantics: u32,
     #[command(flatten)]
     recovery: Wish,
     #[command(flatten)]
@@ -56,7 +52,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     let options = InitOptions { dir: data, name, founder, settings };
     let paper = args.recovery.key(context)?;
     let recovery = paper.as_ref().map(PaperKey::public);
-    let made = althing_node::init_at(&options, args.semantics, recovery.as_ref())?;
+    let made = althing_node::init_at(&options, SEMANTICS, recovery.as_ref())?;
     let mut document = json!({
         "realm": made.realm.to_string(), "name": args.name, "data": made.dir,
         "founder": founder.to_string(), "node": made.node.to_string(), "local": made.local.to_string(),

@@ -1,21 +1,16 @@
 //! `althing invite` and `uninvite`: create and withdraw invitations.
 
-use super::{
-    members,
-    rights::{self, Rights},
-    token,
-};
+use super::{key, members, rights::Rights, token};
 use crate::{prelude::*, values};
 use althing_node::{
-    api::{CONFIG_SET, ConfigSetInput, JOIN_DRAFT},
-    join_contacts,
+    api::{CONFIG_SET, ConfigSetInput, INVITATION_ADD, Invitation, InvitationInput},
     outputs::members::InviteShown,
 };
 use althing_operations::{
-    api::{MEMBER_INVITE, MEMBER_UNINVITE},
-    sys::{self, InviteInput, UninviteInput},
+    api::MEMBER_UNINVITE,
+    sys::{self, UninviteInput},
 };
-use althing_protocol::{Contact, JoinToken, sys::grant, v1};
+use althing_protocol::v1;
 use std::{str::FromStr, time::Duration};
 
 /// Invite one machine to the realm, and print its join token
@@ -28,7 +23,8 @@ With --owner, commands on the new machine may do everything, as on the first one
 continue there if the first machine dies.
 
 A voter may lead, and each write waits for more than half of the voters. A learner holds the same
-data and has no vote. `althing promote` and `althing demote` change the role later. An observer is
+data and has no vote. A standby has none either until there are three machines, because two voters
+are frailer than one. `althing promote` and `althing demote` change the role later. An observer is
 not a member: it follows over HTTPS, so a voter must listen for other machines (http.listen).
 `althing token` lists and revokes the tokens of observers.
 
@@ -38,8 +34,8 @@ Examples:
   althing invite --role observer
   althing invite --json | jq -r .token")]
 pub(crate) struct Invite {
-    /// Role of the machine: voter, learner or observer
-    #[arg(long, value_name = "ROLE", default_value = "voter")]
+    /// Role of the machine: standby, voter, learner or observer
+    #[arg(long, value_name = "ROLE", default_value = "standby")]
     role: Role,
     /// How long the token is valid: 90s, 12h, 30d [default: 1h; an observer's never expires]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
@@ -48,9 +44,6 @@ pub(crate) struct Invite {
     #[arg(long)]
     owner: bool,
 }
-
-/// The default lifetime of an invitation.
-const TTL: Duration = Duration::from_secs(3_600);
 
 /// The default address on which a node listens for peers.
 pub(super) const PEERS_LISTEN: &str = "0.0.0.0:3001";
@@ -69,10 +62,13 @@ impl FromStr for Role {
 
     fn from_str(text: &str) -> Result<Self> {
         match text {
+            "standby" => Ok(Self::Member(sys::Role::Standby)),
             "voter" => Ok(Self::Member(sys::Role::Voter)),
             "learner" => Ok(Self::Member(sys::Role::Learner)),
             "observer" => Ok(Self::Observer),
-            _ => Err(Error::invalid(format!("role {text:?}: expected voter, learner or observer"))),
+            _ => Err(Error::invalid(format!(
+                "role {text:?}: expected standby, voter, learner or observer"
+            ))),
         }
     }
 }
@@ -84,7 +80,6 @@ pub(crate) struct Uninvite {
     invite: String,
 }
 
-/// Creates an invitation. Its key is generated locally, so the secret exists only in the token.
 pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     let remote = context.remote().await?;
     let role = match args.role {
@@ -96,34 +91,25 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
         }
         Role::Observer => return token::invite_observer(&remote, args.ttl).await,
     };
-    let expires_us = values::from_now_us(&remote, args.ttl.unwrap_or(TTL))
-        .await?
-        .ok_or_else(|| Error::invalid("--ttl: too far away; give a shorter time"))?;
-    let contacts = contacts(&remote).await?;
-    let realm = members::list(&remote, false).await?.realm.parse()?;
-    let token = JoinToken { realm, secret: althing_client::generate()?, contacts };
-    let invite = token.invite().to_string();
-    let input = InviteInput { invite: invite.clone(), role, expires_us };
-    let output = remote.send(MEMBER_INVITE, &input).await?;
-    if args.owner {
-        // The joining machine uses this grant to become an owner, then revokes it.
-        let subject = format!("key:{invite}");
-        let program = "*".into();
-        let method = "*".into();
-        let lent = v1::Grant { subject, program, method, expires_us, ..v1::Grant::default() };
-        rights::submit(&remote, &[grant(&lent)]).await.map_err(|error| error.at("--owner"))?;
+    let ttl_seconds = args.ttl.map(values::ttl_seconds).transpose()?;
+    let list = members::list(&remote, false).await?;
+    if list.members.iter().all(|member| member.address.is_none()) {
+        listen_for_peers(&remote).await?;
     }
-    let token = token.text();
+    let input = InvitationInput { role, ttl_seconds, owner: args.owner, sign: remote.signs() };
+    let Invitation { token, invite, expires_us, changed } =
+        remote.send(INVITATION_ADD, &input).await?;
+    let index = remote.sign(changed).await?.index;
     let owner = if args.owner { " and an owner" } else { "" };
     let document = json!({
-        "token": *token, "invite": invite, "role": role, "expires_us": expires_us,
-        "index": output.index, "owner": args.owner,
+        "token": token, "invite": invite, "role": role, "expires_us": expires_us,
+        "index": index, "owner": args.owner,
     });
     context.out.show(&document, || {
         format!(
             "althing join {}\n\nOne machine can join with it, as a {}{owner}, until {}. Until then it \
              is a secret.\nTo take it back: althing uninvite {}",
-            *token,
+            token,
             v1::MemberRole::from(role),
             time(expires_us),
             short(&invite)
@@ -131,26 +117,11 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     })
 }
 
-/// Returns the members that a joining machine can contact. If there are none, enables this node's peer listener.
-async fn contacts(remote: &Remote) -> Result<Vec<Contact>> {
-    let list = members::list(remote, false).await?;
-    if list.members.iter().all(|member| member.address.is_none()) {
-        listen_for_peers(remote).await?;
-    }
-    let advertised = join_contacts(&members::list(remote, false).await?.members)?;
-    // Only the node knows the members' other addresses. An older one has no drafts, and a caller that signs with its own
-    // key may lack the grant.
-    match none_if(&[Kind::Denied, Kind::NotFound], remote.send(JOIN_DRAFT, &Nothing {}).await)? {
-        Some(draft) => Ok(draft.token.parse::<JoinToken>()?.contacts),
-        None => Ok(advertised),
-    }
-}
-
 async fn listen_for_peers(remote: &Remote) -> Result<()> {
     let input = ConfigSetInput { key: "peers.listen".into(), value: Some(PEERS_LISTEN.into()) };
-    // Only `local` may change settings, and older nodes reject this one. In both cases `join_contacts` explains the
-    // fix.
-    let refusals = [Kind::Denied, Kind::NotFound, Kind::Invalid];
+    // Only `local` may change settings, and the node may reject this one. In both cases the invitation's
+    // refusal explains the fix.
+    let refusals = [Kind::Denied, Kind::Invalid];
     if none_if(&refusals, remote.send(CONFIG_SET, &input).await)?.is_some() {
         remote.out.note("This node now listens for other nodes, on port 3001 (peers.listen).");
     }
@@ -163,9 +134,9 @@ pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
     let invite = find(&list.invites, &args.invite)?;
     let output = remote.send(MEMBER_UNINVITE, &UninviteInput { invite: invite.clone() }).await?;
     let key = invite.parse()?;
-    // Revoke leftover grants. The node normally does this, unless it is older or cannot sign for the caller.
+    // Revoke leftover grants. The node normally does this, unless it cannot sign for the caller.
     if Rights::if_shown(&remote).await?.names(&key) {
-        rights::take(&remote, &key).await?;
+        key::rights::revoke(&remote, &key).await?;
     }
     let document = json!({ "invite": invite, "index": output.index });
     context.out.show(&document, || format!("took invitation {} back", short(&invite)))
@@ -190,35 +161,6 @@ fn find(invites: &[InviteShown], prefix: &str) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use althing_node::outputs::members::MemberShown;
-    use althing_protocol::{Kind, limits};
-
-    fn member(n: u8, role: &str, address: Option<&str>) -> MemberShown {
-        let key = format!("{n:02}").repeat(32);
-        MemberShown {
-            key,
-            address: address.map(Into::into),
-            ..members::tests::member(n.into(), role)
-        }
-    }
-
-    #[test]
-    fn reachable_voters_are_contacted_first() {
-        let members = [
-            member(1, "voter", None),
-            member(2, "learner", Some("pi:1")),
-            member(3, "voter", Some("nas:1")),
-        ];
-        let addresses = |members: &[MemberShown]| {
-            let contacts = join_contacts(members).unwrap().into_iter();
-            contacts.map(|contact| contact.address).collect::<Vec<_>>()
-        };
-        assert_eq!(addresses(&members), ["nas:1", "pi:1"]);
-        let many: Vec<_> = (10..90).map(|n| member(n, "voter", Some("pi:1"))).collect();
-        assert_eq!(addresses(&many).len(), limits::JOIN_CONTACTS_MAX);
-        let error = join_contacts(&members[..1]).unwrap_err();
-        assert!(error.kind == Kind::Conflict && error.message.contains("peers.listen"), "{error}");
-    }
 
     #[test]
     fn an_invitation_is_found_by_prefix() {

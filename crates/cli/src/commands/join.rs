@@ -11,7 +11,7 @@ use althing_context::container::is_in_container;
 use althing_node::api::ConfigSetInput;
 use althing_node::{Config, JoinOptions, Joined, Node};
 use althing_operations::Freshness;
-use althing_protocol::{JoinToken, PublicKey, RequiredGrant, SYS, limits, sys};
+use althing_protocol::{JoinToken, PublicKey, RequiredGrant, SYS, limits, sys, v1};
 use std::{
     future,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener},
@@ -82,8 +82,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         joined.config.set(input)?;
         node = up::start(context, &mut signals, Config::load(&data, &overrides)?).await?;
     }
+    let mut has_caught_up = false;
     let life = async {
         catch_up(context, &node).await?;
+        has_caught_up = true;
         let owned = become_owner(&node, &token, &joined.local).await;
         if let Err(error) = &owned {
             context.out.note(&format!("could not make this machine an owner: {}", error.message));
@@ -96,7 +98,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         welcome(context, &data, &node, &joined, args.exit)?;
         if args.exit { Ok(()) } else { future::pending().await }
     };
-    up::serve(context, &node, signals, life).await
+    up::serve(context, &node, signals, life).await?;
+    // For a running node, a removal is a normal end. For a join, it is a refusal.
+    if !has_caught_up && node.realm().has_departed() {
+        let message =
+            "join: this machine was removed from the realm; join with an empty data directory";
+        return Err(Error::denied(message).into());
+    }
+    Ok(())
 }
 
 /// Returns a client listen address matching the other members', for failover. Catches up first, because only the
@@ -143,8 +152,15 @@ fn usual_listen(token: &JoinToken) -> &'static str {
 /// If the invitation key has grants, uses them to make `local` an owner and then revokes them.
 async fn become_owner(node: &Node, token: &JoinToken, local: &PublicKey) -> Result<()> {
     let realm = node.realm();
+    // A member that is started with another machine's invitation must leave its grants alone.
+    let is_own = |member: &v1::Member| member.id == realm.me() && member.invite == token.invite().0;
+    let view = realm.view(Freshness::Linearizable).await?;
+    if !realm.all_members(&view)?.iter().any(is_own) {
+        return Ok(());
+    }
     let subject = format!("key:{}", token.invite());
-    let present = realm.grant_list(&realm.view(Freshness::Linearizable).await?)?;
+    let present = realm.grant_list(&view)?;
+    drop(view);
     let lent = present.iter().filter(|(_, grant)| grant.subject == subject);
     let revokes = Vec::from_iter(lent.map(|(id, _)| sys::revoke(*id)));
     if revokes.is_empty() {

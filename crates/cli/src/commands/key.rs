@@ -1,8 +1,8 @@
 //! `althing key`: manages the user's signing keys and their permissions.
 
-mod founders;
 pub(super) mod recovery;
 mod revoke;
+pub(super) mod rights;
 mod rotate;
 pub(crate) mod words;
 

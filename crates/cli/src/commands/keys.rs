@@ -69,8 +69,7 @@ async fn rekey(remote: &Remote) -> Option<String> {
     let error = remote.send(EXTENSION_REKEY, &Nothing {}).await.err()?;
     let list = remote.send(EXTENSION_LIST, &ListInput::default()).await;
     let is_needless = list.is_ok_and(|list| !list.extensions.iter().any(|each| each.needs_rekey));
-    // Older nodes lack this operation, but have no extensions either.
-    (error.kind != Kind::NotFound && !is_needless).then(|| {
+    (!is_needless).then(|| {
         let remedy = "If the realm has extensions, its owner must run: althing extension rekey";
         format!("grants of extensions: not moved ({})\n{remedy}", error.message)
     })

@@ -84,7 +84,7 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
             "{warning}Permanently leave realm {realm} as member {id}, {role}? Then {then}."
         );
         confirm(args.yes, &question)?;
-        hand_over(&remote, None, leave).await?
+        hand_over(&remote, leave).await?
     } else {
         leave().await?
     };

@@ -1,10 +1,9 @@
-//! `althing rollback`, `disable`, `enable`, `remove`.
+//! `althing rollback`, `disable`, `enable` and `program`.
 
 use super::{
     confirm,
     data_version::Replacement,
     deploy::{State, named, running, version_json},
-    members,
     migration::{Activation, follow},
     prepare::prepare,
     program, program_keys,
@@ -65,7 +64,7 @@ pub(crate) struct Named {
 pub(crate) enum Command {
     Logs(program::Logs),
     Keys(program_keys::Args),
-    Remove(RemoveProgram),
+    Remove(Remove),
 }
 
 /// Delete a disabled program with all its keys and versions
@@ -79,7 +78,7 @@ Examples:
   althing disable counter
   althing program remove counter --dry-run
   althing program remove counter")]
-pub(crate) struct RemoveProgram {
+pub(crate) struct Remove {
     /// The program
     program: String,
     /// Do not ask
@@ -88,23 +87,6 @@ pub(crate) struct RemoveProgram {
     /// Only say what would be deleted
     #[arg(long)]
     dry_run: bool,
-}
-
-/// Legacy alias for `program remove` and `member remove`
-#[derive(Debug, clap::Args)]
-pub(crate) struct Remove {
-    /// A program, or the number of a member as `althing members` shows it
-    #[arg(value_name = "PROGRAM|MEMBER")]
-    what: String,
-    /// Do not ask
-    #[arg(long)]
-    yes: bool,
-    /// Only say what would be deleted
-    #[arg(long)]
-    dry_run: bool,
-    /// With a member: revoke the grants of its keys too
-    #[arg(long)]
-    grants: bool,
 }
 
 /// The result of a rollback.
@@ -256,23 +238,11 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
         Command::Logs(args) => program::logs(context, args).await,
         Command::Keys(args) => program_keys::run(context, args).await,
-        Command::Remove(args) => remove_program(context, args).await,
+        Command::Remove(args) => remove(context, args).await,
     }
 }
 
-/// Removes a member if the argument is numeric, otherwise a program. Program ids always start with a letter.
-pub(crate) async fn remove(context: &Context, args: Remove) -> Outcome {
-    let Remove { what, yes, dry_run, grants } = args;
-    match what.parse::<u64>() {
-        Ok(_) => {
-            let args = members::Remove { member: what, yes, dry_run, grants, lose_files: false };
-            members::remove(context, &args).await
-        }
-        Err(_) => remove_program(context, RemoveProgram { program: what, yes, dry_run }).await,
-    }
-}
-
-async fn remove_program(context: &Context, args: RemoveProgram) -> Outcome {
+async fn remove(context: &Context, args: Remove) -> Outcome {
     let name = &args.program;
     let remote = context.remote().await?;
     let counted = find_counted(&remote, name).await?;

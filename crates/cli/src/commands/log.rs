@@ -114,8 +114,6 @@ fn line(entry: &ShownEntry, names: &Names) -> String {
             format!("{}  {}", entry.kind, output::printable(words))
         }
         ([], _) => format!("{}  {}", entry.kind, emitted(entry)).trim_end().to_owned(),
-        // An older node sends no summary.
-        (_, "") => format!("{}  {}", printable(&author), calls(instructions)),
         (_, words) => format!("{}  {}", printable(&author), printable(words)),
     };
     let mut outcomes = instructions.iter().filter_map(|instruction| instruction.outcome.as_ref());
@@ -137,10 +135,6 @@ fn emitted(entry: &ShownEntry) -> String {
     let topic = |event: &ShownEvent| format!("{}/{}", event.program, event.topic);
     let events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
     in_runs(events.map(topic))
-}
-
-fn calls(instructions: &[ShownInstruction]) -> String {
-    in_runs(instructions.iter().map(|called| format!("{}/{}", called.program, called.method)))
 }
 
 /// Collapses consecutive equal names into a count.
@@ -257,7 +251,7 @@ mod tests {
             |ok: Value| json!({ "program": "sys", "method": "put", "args": "/a", "outcome": ok });
         let entry = json!({
             "index": 7, "term": 1, "kind": "signed", "timestamp_us": 1_500_000, "author": "ab".repeat(32),
-            "session": 3, "sequence": 9,
+            "session": 3, "sequence": 9, "summary": "put /a, failed to put /a",
             "instructions": [
                 put(json!({ "index": 7, "ok": true, "fuel": 0 })),
                 put(json!({ "index": 7, "ok": false, "kind": "denied", "message": "put: no\u{7}", "fuel": 0 })),
@@ -267,20 +261,16 @@ mod tests {
     }
 
     #[test]
-    fn the_short_format_shows_counts_and_the_first_failure() {
-        let mut entry = entry();
-        let old = line(&entry, &Names::default());
-        assert!(old.contains("sys/put x2") && old.contains("(denied: put: no"), "{old}");
-        assert!(old.contains("1970-01-01") && old.contains("abababababab "), "{old}");
-        entry.summary = "put /a, failed to put /a".into();
-        let line = line(&entry, &Names::default());
+    fn the_short_format_shows_the_summary_and_the_first_failure() {
+        let line = line(&entry(), &Names::default());
+        assert!(line.contains("1970-01-01") && line.contains("(denied: put: no"), "{line}");
         assert!(line.contains("abababababab  put /a, failed to put /a  (denied: "), "{line}");
     }
 
     #[test]
     fn a_tick_shows_its_events() {
         let event = json!({ "program": "sys", "topic": "program.activated", "data_text": "p" });
-        let tick = json!({ "index": 7, "term": 1, "kind": "tick", "timestamp_us": 1_500_000 });
+        let tick = json!({ "index": 7, "term": 1, "kind": "tick", "timestamp_us": 1_500_000, "summary": "" });
         let mut tick: ShownEntry = serde_json::from_value(tick).unwrap();
         let names = Names::default();
         assert!(line(&tick, &names).ends_with("  tick"), "{}", line(&tick, &names));

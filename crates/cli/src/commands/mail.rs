@@ -1,20 +1,19 @@
 //! `althing mail`: imports messages from IMAP mailboxes as capsules.
 
-use super::{grant, poll, word};
+use super::{poll, word};
 use crate::{
     prelude::*,
     values::{self, Source, seconds},
 };
 use althing_mail::{
-    Account, CERTIFICATES_BYTES_MAX, Fetched, State, WRITER_METHODS,
+    Account, CERTIFICATES_BYTES_MAX, Fetched, State,
     api::{
         self, ConnectInput, DisconnectInput, FetchInput, MAIL_ACCOUNTS, MAIL_CONNECT,
         MAIL_DISCONNECT, MAIL_FETCH,
     },
     folder_of,
 };
-use althing_node::outputs::admin::Grant;
-use althing_protocol::{NODE_ROLE, SYS};
+use althing_operations::edit::Patch;
 use std::time::Duration;
 
 /// How long `connect` waits for the server's first response.
@@ -29,6 +28,7 @@ Without a command, shows the accounts, their states, and when mail was last seen
 Examples:
   althing credentials store home --for imaps://imap.example.org --user anna@example.org
   althing mail connect home imaps://imap.example.org --folder Receipts
+  althing mail connect home --mark-read
   althing mail fetch old imaps://imap.example.org --credential home --folder Archive --to /post")]
 pub(crate) struct Args {
     #[command(subcommand)]
@@ -37,7 +37,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// Keep fetching new mail from a mailbox; replaces an account of that name
+    /// Keep fetching new mail from a mailbox; for a connected one, change the given options
     Connect {
         #[command(flatten)]
         mailbox: Mailbox,
@@ -47,8 +47,12 @@ enum Command {
         /// If the connected node dies, another takes over within this time: 3s to 1h [default: 5m]
         #[arg(long, value_name = "DURATION", value_parser = values::duration)]
         lease: Option<Duration>,
+        /// Start afresh: the options that you omit get their defaults
+        #[arg(long)]
+        replace: bool,
     },
     /// Fetch the new messages of a mailbox now, then exit
+    #[command(mut_arg("address", |address| address.required(true)))]
     Fetch {
         #[command(flatten)]
         mailbox: Mailbox,
@@ -72,16 +76,19 @@ struct Mailbox {
     /// A name for the mailbox: 1 to 64 of a-z 0-9 - _
     account: String,
     /// imaps://HOST[:PORT] for TLS, or imap://HOST[:PORT] for STARTTLS
-    address: String,
+    address: Option<String>,
     /// The credential with user and password, or with the OAuth grant [default: ACCOUNT]
     #[arg(long, value_name = "NAME")]
     credential: Option<String>,
-    /// A folder on the server; may be repeated
-    #[arg(long = "folder", value_name = "NAME", default_value = "INBOX")]
+    /// A folder on the server; may be repeated. Without one, the server's folders are listed
+    #[arg(long = "folder", value_name = "NAME")]
     folders: Vec<String>,
     /// The folder in which to store the messages [default: /receipts/mail/ACCOUNT]
     #[arg(long, value_name = "PATH")]
     to: Option<String>,
+    /// Store INBOX, or mail that was private so far, although --to is not private
+    #[arg(long)]
+    shared: bool,
     /// Skip messages that arrived before this day
     #[arg(long, value_name = "YYYY-MM-DD")]
     since: Option<String>,
@@ -91,24 +98,32 @@ struct Mailbox {
     /// Trust only the servers and issuers in this PEM file [default: those of each machine]
     #[arg(long, value_name = "FILE")]
     ca: Option<String>,
-    /// Give up on a server that does not respond for this long: 1s to 5m
-    #[arg(long, value_name = "DURATION", value_parser = values::duration, default_value = "30s")]
-    silence: Duration,
+    /// Give up on a server that does not respond for this long: 1s to 5m [default: 30s]
+    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+    silence: Option<Duration>,
 }
 
 impl Mailbox {
-    fn source(&self) -> Result<api::Source> {
+    /// The fields of the source that the options name.
+    fn patch(&self) -> Result<Patch<api::Source>> {
         let read = |file| Source::File(file).read_text(2 * CERTIFICATES_BYTES_MAX + 2);
-        Ok(api::Source {
-            ca: self.ca.clone().map(read).transpose()?,
-            address: self.address.clone(),
-            credential: self.credential.as_ref().unwrap_or(&self.account).clone(),
-            folders: self.folders.clone(),
-            path: folder_of(&self.account, self.to.as_deref())?,
-            since: self.since.clone(),
-            mark_read: self.mark_read,
-            timeout_s: seconds(self.silence),
-        })
+        Ok(Patch::default()
+            .with("address", self.address.as_ref())
+            .with("credential", self.credential.as_ref())
+            .with("folders", Some(&self.folders).filter(|folders| !folders.is_empty()))
+            .with("path", self.to.as_ref())
+            .with("shared", self.shared.then_some(true))
+            .with("since", self.since.as_ref())
+            .with("mark_read", self.mark_read.then_some(true))
+            .with("ca", self.ca.clone().map(read).transpose()?)
+            .with("timeout_s", self.silence.map(seconds)))
+    }
+
+    /// The source of a single fetch, which has no stored settings.
+    fn source(&self) -> Result<api::Source> {
+        let usual = api::Source { credential: self.account.clone(), ..api::Source::default() };
+        let source = self.patch()?.over(format_args!("account {}", self.account), Some(&usual))?;
+        Ok(api::Source { path: folder_of(&self.account, self.to.as_deref())?, ..source })
     }
 }
 
@@ -125,20 +140,21 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             let list = remote.answer(MAIL_ACCOUNTS, &Nothing {}).await?;
             context.out.show(&list, || in_words(&list.accounts))
         }
-        Command::Connect { mailbox, every, lease } => {
-            let source = mailbox.source()?;
-            let account = mailbox.account;
-            let poll_s = every.map(seconds);
-            let lease_s = lease.map(seconds);
-            let input = ConnectInput { account, source, poll_s, lease_s, sign: false };
+        Command::Connect { mailbox, every, lease, replace } => {
+            let input = ConnectInput {
+                source: mailbox.patch()?,
+                account: mailbox.account,
+                poll_s: every.map(seconds),
+                lease_s: lease.map(seconds),
+                replace,
+                ..ConnectInput::default()
+            };
             connect(&remote, &input).await
         }
         Command::Fetch { mailbox, wait } => fetch(&remote, &mailbox, wait).await,
         Command::Disconnect { account } => {
-            let before = find(&remote, &account).await?;
             let input = DisconnectInput { account: account.clone(), sign: false };
             let index = remote.transact(MAIL_DISCONNECT, &input).await?;
-            close_folder(&remote, before).await?;
             let done =
                 format!("account {account}: disconnected; its messages and its credential stay");
             context.out.show(&json!({ "index": index }), || done)
@@ -148,11 +164,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 
 async fn connect(remote: &Remote, input: &ConnectInput) -> Outcome {
     let name = &input.account;
-    let before = find(remote, &input.account).await?;
-    let index = set(remote, input).await?;
-    close_folder(remote, before).await?;
+    let index = remote.transact(MAIL_CONNECT, input).await?;
     let is_settled = |found: &Option<Account>| found.iter().all(|it| it.state != State::Connecting);
-    let found = poll(POLL, CONNECT_WAIT, async || find(remote, name).await, is_settled).await?;
+    let found = poll(POLL, CONNECT_WAIT, async || Ok(find(remote, name).await), is_settled).await?;
     let Some(account) = found else {
         return remote.out.show(&json!({ "index": index }), || format!("account {name}: set"));
     };
@@ -188,50 +202,12 @@ async fn fetch(remote: &Remote, mailbox: &Mailbox, wait: Option<Duration>) -> Ou
 }
 
 /// Lists the accounts, or returns `None` if they are not available to the caller.
-async fn accounts(remote: &Remote) -> Result<Option<Vec<Account>>> {
-    Ok(remote.send_if_offered(MAIL_ACCOUNTS).await?.map(|list| list.accounts))
+async fn accounts(remote: &Remote) -> Option<Vec<Account>> {
+    remote.send(MAIL_ACCOUNTS, &Nothing {}).await.ok().map(|list| list.accounts)
 }
 
-async fn find(remote: &Remote, name: &str) -> Result<Option<Account>> {
-    Ok(accounts(remote).await?.into_iter().flatten().find(|account| account.name == name))
-}
-
-/// Builds the grant that lets nodes store mail under `path`.
-fn writer(path: &str) -> Grant {
-    let draft = grant::draft(&format!("role:{NODE_ROLE}"), SYS, WRITER_METHODS);
-    Grant { prefix: Some(path.into()), ..draft }
-}
-
-/// Saves the account and grants the nodes write access to its folder. If the caller may not grant, the account's status
-/// shows the command to run.
-async fn set(remote: &Remote, input: &ConnectInput) -> Result<Option<u64>> {
-    let path = &input.source.path;
-    let writer = writer(path);
-    // Add the grant first, because fetching starts immediately.
-    let is_new =
-        grant::id_of(remote, &writer).await?.is_none() && grant::add(remote, &writer).await.is_ok();
-    let set = remote.transact(MAIL_CONNECT, input).await;
-    match &set {
-        Ok(_) if is_new => {
-            remote.out.note(&format!("role:{NODE_ROLE} may now read and write below {path}"))
-        }
-        Err(_) if is_new => _ = grant::take_back(remote, &writer).await,
-        _ => {}
-    }
-    set
-}
-
-/// Revokes the grant of a `former` account, unless an account still writes there.
-async fn close_folder(remote: &Remote, former: Option<Account>) -> Result<()> {
-    let Some(Account { path, is_followed: true, .. }) = former else { return Ok(()) };
-    let is_used = |all: Vec<Account>| all.iter().any(|it| it.is_followed && it.path == path);
-    if !accounts(remote).await?.is_none_or(is_used)
-        && let Err(error) = grant::take_back(remote, &writer(&path)).await
-    {
-        let note = format!("role:{NODE_ROLE} may still write below {path}: {}", error.message);
-        remote.out.note(&note);
-    }
-    Ok(())
+async fn find(remote: &Remote, name: &str) -> Option<Account> {
+    accounts(remote).await?.into_iter().find(|account| account.name == name)
 }
 
 fn in_words(accounts: &[Account]) -> String {

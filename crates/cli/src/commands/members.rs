@@ -2,7 +2,7 @@
 
 use super::{
     capsule::hand_over,
-    confirm, grant,
+    confirm,
     keys::rotation_after_removal,
     names::Names,
     status::without::{self, lasting_effects},
@@ -16,8 +16,8 @@ use althing_node::{
     outputs::members::{InviteShown, MemberList, MemberNow, MemberShown},
 };
 use althing_operations::{
-    api::{MEMBER_REMOVAL, MEMBER_SET},
-    sys::{RemovalInput, Role, SetInput},
+    api::{MEMBER_REMOVE, MEMBER_SET},
+    sys::{RemoveInput, Role, SetInput},
 };
 use althing_protocol::{Build, Cause, v1};
 use std::io::{IsTerminal as _, stdout};
@@ -42,7 +42,8 @@ pub(crate) enum Command {
 #[command(after_help = "\
 Its node gets no more entries, and its key can never join again. The machine can come back as a new
 member: it needs a new invitation and an empty data directory. The command also rotates the realm
-keys, so that the machine cannot decrypt later files.
+keys, so that the machine cannot decrypt later files. Its rules, schedules, links, programs and
+private folders become yours, and its grants end.
 
 First the other machines fetch what they lack, and read their copies back, which takes about an hour
 for 100 GiB. If the machine may have the only good copy of a file, the node refuses.
@@ -51,19 +52,22 @@ Example:
   althing member remove 3")]
 pub(crate) struct Remove {
     /// Name or number of the member, as `althing members` shows it
-    pub(super) member: String,
+    member: String,
     /// Do not ask
     #[arg(long)]
-    pub(super) yes: bool,
+    yes: bool,
     /// Only say what would change
     #[arg(long)]
-    pub(super) dry_run: bool,
-    /// Revoke the grants of its keys too
+    dry_run: bool,
+    /// End the grants of its keys [default]
+    #[arg(long, conflicts_with = "keep_grants")]
+    grants: bool,
+    /// Let its keys keep their grants
     #[arg(long)]
-    pub(super) grants: bool,
+    keep_grants: bool,
     /// Remove it even if it may have the only good copy of some files
     #[arg(long)]
-    pub(super) lose_files: bool,
+    lose_files: bool,
 }
 
 /// Make a member a voter, or change its priority
@@ -88,6 +92,9 @@ pub(crate) struct Promote {
 pub(crate) struct Demote {
     /// Name or number of the member, as `althing members` shows it
     member: String,
+    /// Let it vote again once there are three machines
+    #[arg(long)]
+    standby: bool,
 }
 
 /// Fetches the members and open invitations.
@@ -223,7 +230,7 @@ pub(crate) async fn demote(context: &Context, args: Demote) -> Outcome {
     let id = number(&remote, &args.member).await?;
     // Machines are usually demoted because they will be offline at times, so report what that would affect.
     let effects = lasting_effects(&remote, id).await.ok().flatten().unwrap_or_default();
-    change(&remote, id, Role::Learner, None).await?;
+    change(&remote, id, if args.standby { Role::Standby } else { Role::Learner }, None).await?;
     if !effects.is_empty() {
         context.out.note(&format!("Without member {id}:{}", without::lines(&effects)));
     }
@@ -279,9 +286,9 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
     let is_here =
         remote.send(REALM_STATUS, &Nothing {}).await.is_ok_and(|status| status.member == id);
     let remove = async |lose_files| {
-        let mut input = RemovalInput::new(id);
-        input.lose_files = lose_files;
-        remote.send(MEMBER_REMOVAL, &input).await
+        remote
+            .send(MEMBER_REMOVE, &RemoveInput { id, lose_files, keep_grants: args.keep_grants })
+            .await
     };
     let removed = if voters == 0 {
         // No confirmation: the realm refuses, and explains what to do.
@@ -301,7 +308,7 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
             remove(true).await
         } else {
             // If the machine is online, still hand over as many files as possible.
-            match hand_over(&remote, Some(id), async || remove(false).await).await {
+            match hand_over(&remote, async || remove(false).await).await {
                 Err(error) if args.lose_files && error.is(Cause::WouldLoseFiles) => {
                     remove(true).await
                 }
@@ -309,15 +316,17 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
             }
         }
     };
-    let index = removed?.index;
+    let removed = removed?;
+    let index = removed.index;
     if is_here {
-        let note = "Its node stops now. On another machine, `althing grants` lists the rights that its keys still have.";
+        let note = "Its node stops now. Unless you keep its grants, an owner's machine takes over its work and ends them.";
         let document = json!({"id": id, "index": index, "note": note, "keys_rotated": false, "keys_note": null});
         return context
             .out
             .show(&document, || format!("member {id}: removed, by entry {index}\n{note}"));
     }
-    report_removal(&remote, member, index, args.grants).await
+    report_removal(&remote, id, index, removed.note).await?;
+    offer_standby(&remote, args.yes).await
 }
 
 /// Formats the `effects` of a departure for the confirmation prompt. A reachable machine hands over its files.
@@ -335,26 +344,37 @@ pub(super) fn warning(effects: &[Effect], is_away: bool) -> String {
     text
 }
 
-async fn report_removal(
-    remote: &Remote,
-    member: &MemberShown,
-    index: u64,
-    with_grants: bool,
-) -> Outcome {
-    let id = member.id;
-    // Include the machine's `local` key, which its local callers sign with.
-    let local = member.labels.get("local").cloned();
-    let keys: Vec<String> = [Some(member.key.clone()), local].into_iter().flatten().collect();
-    let left = grant::left(remote, &keys, with_grants).await;
+async fn report_removal(remote: &Remote, id: u64, index: u64, note: Option<String>) -> Outcome {
     let (rotated, rotation) = rotation_after_removal(remote).await;
-    let left = left?;
     let document = json!({
-        "id": id, "index": index, "note": left, "keys_rotated": rotated, "keys_note": rotation,
+        "id": id, "index": index, "note": note, "keys_rotated": rotated, "keys_note": rotation,
     });
     remote.out.show(&document, || {
         let done = format!("member {id}: removed, by entry {index}");
-        [Some(done), left, rotation].into_iter().flatten().collect::<Vec<_>>().join("\n")
+        [Some(done), note, rotation].into_iter().flatten().collect::<Vec<_>>().join("\n")
     })
+}
+
+/// If two voters are left, offers to let the one that does not lead follow as a standby.
+async fn offer_standby(remote: &Remote, is_script: bool) -> Outcome {
+    let Ok(list) = list(remote, false).await else { return Ok(()) };
+    let voter = v1::MemberRole::Voter.to_string();
+    let voters = list.members.iter().filter(|member| member.role == voter);
+    let [first, second] = voters.map(|member| member.id).collect::<Vec<_>>()[..] else {
+        return Ok(());
+    };
+    let (stays, follows) =
+        if list.leader == Some(second) { (second, first) } else { (first, second) };
+    let offer = format!(
+        "Both machines must now be up for every write. If member {follows} follows without a vote until there is a \
+         third, member {stays} also works alone."
+    );
+    if is_script || remote.out.json() {
+        remote.out.note(&format!("{offer} For that: althing demote {follows} --standby"));
+    } else if confirm(false, &format!("{offer} Do that?")).is_ok() {
+        change(remote, follows, Role::Standby, None).await?;
+    }
+    Ok(())
 }
 
 fn voters_without(members: &[MemberShown], id: u64) -> usize {
@@ -375,6 +395,7 @@ pub(super) fn consequence(voters: usize) -> String {
     match voters {
         0 => "no voter would be left, so the realm will refuse this".to_owned(),
         1 => "one voter is left, and writes need it".to_owned(),
+        2 => "2 voters are left, and writes stop whenever one of them is off".to_owned(),
         _ => format!("{voters} voters are left, and writes need {} of them", voters / 2 + 1),
     }
 }
@@ -404,7 +425,10 @@ pub(super) mod tests {
     #[test]
     fn removal_describes_the_remaining_quorum() {
         let then = |members: &[MemberShown], id| consequence(voters_without(members, id));
-        assert_eq!(then(&members(), 1), "2 voters are left, and writes need 2 of them");
+        assert_eq!(
+            then(&members(), 1),
+            "2 voters are left, and writes stop whenever one of them is off"
+        );
         assert_eq!(then(&members(), 2), "3 voters are left, and writes need 2 of them");
         assert_eq!(then(&members()[..3], 1), "one voter is left, and writes need it");
         assert!(then(&members()[..2], 1).contains("will refuse"));

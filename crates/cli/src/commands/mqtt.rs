@@ -20,6 +20,7 @@ use althing_node::{
     api::HOUSE_SHOW,
     outputs::readings::{Reading, Readings},
 };
+use althing_operations::edit::{Edit, Patch};
 use std::time::Duration;
 
 /// How long `set` waits for the broker's first response.
@@ -74,11 +75,11 @@ enum Command {
     },
 }
 
-/// Set the broker; replaces all earlier settings
+/// Set the broker, or change the settings that you name
 #[derive(Debug, clap::Args)]
 struct Set {
     /// mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS. Each member must reach it
-    address: String,
+    address: Option<String>,
     /// The user name for the broker
     #[arg(long)]
     user: Option<String>,
@@ -97,6 +98,9 @@ struct Set {
     /// If the connected node dies, another takes over within this time: 3s to 1h [default: 90s]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     lease: Option<Duration>,
+    /// Start afresh, and forget the settings that you do not name
+    #[arg(long, requires = "address")]
+    replace: bool,
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
@@ -122,7 +126,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         Some(Command::Add(args)) => return add::run(&remote, args).await,
         Some(Command::Switch(args)) => return switch::run(&remote, args).await,
         Some(Command::Remove { name }) => {
-            note_dependants(&remote, &name).await?;
+            note_dependants(&remote, &name).await;
             let done = format!("input {name}: removed");
             (remote.transact(MQTT_REMOVE, &RemoveInput { name, sign: false }).await, done)
         }
@@ -131,12 +135,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 /// Prints a note for each automation that watches or switches the input `name`.
-async fn note_dependants(remote: &Remote, name: &str) -> Result<()> {
+async fn note_dependants(remote: &Remote, name: &str) {
     let name = name.trim_start_matches(&format!("{NODE}/"));
     let series = format!("{NODE}/{name}");
-    for one in
-        remote.send_if_offered(AUTOMATION_LIST).await?.into_iter().flat_map(|list| list.automations)
-    {
+    let Ok(list) = remote.send(AUTOMATION_LIST, &Nothing {}).await else { return };
+    for one in list.automations {
         if one.rule.all_series().contains(&&series)
             || one.devices.iter().any(|device| device.name == name)
         {
@@ -147,12 +150,11 @@ async fn note_dependants(remote: &Remote, name: &str) -> Result<()> {
             ));
         }
     }
-    Ok(())
 }
 
 /// Fetches the MQTT inputs. Returns none if the caller lacks permission.
-pub(super) async fn inputs(remote: &Remote) -> Result<Inputs> {
-    Ok(remote.send_if_offered(MQTT_SHOW).await?.map(|status| status.inputs).unwrap_or_default())
+pub(super) async fn inputs(remote: &Remote) -> Inputs {
+    remote.send(MQTT_SHOW, &Nothing {}).await.map(|status| status.inputs).unwrap_or_default()
 }
 
 /// Returns `on`, `off` or `moving` if `reading` comes from a state input.
@@ -181,10 +183,17 @@ fn entity_row((name, entity): (&String, &Entity)) -> Vec<String> {
 }
 
 async fn set(remote: &Remote, args: Set) -> Outcome {
-    let Set { address, user, credential, ca, topic, discovery, lease } = args;
+    let Set { address, user, credential, ca, topic, discovery, lease, replace } = args;
     let ca = ca.map(|file| Source::File(file).read_text(2 * CERTIFICATES_BYTES_MAX)).transpose()?;
-    let lease_s = lease.map(seconds);
-    let input = SetInput { address, user, credential, ca, topic, discovery, lease_s, sign: false };
+    let patch = Patch::default()
+        .with("address", address)
+        .with("user", user)
+        .with("credential", credential)
+        .with("ca", ca)
+        .with("topic", topic)
+        .with("discovery", discovery)
+        .with("lease_s", lease.map(seconds));
+    let input = SetInput { edit: Edit::new(patch, replace), sign: false };
     let index = remote.transact(MQTT_SET, &input).await?;
     let ask = async || remote.answer(MQTT_SHOW, &Nothing {}).await;
     // The broker is already set, so don't fail if the caller may not read its status.
@@ -195,7 +204,7 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
 }
 
 async fn show(remote: &Remote, status: Answer<Status>) -> Outcome {
-    let house = remote.send_if_offered(HOUSE_SHOW).await?;
+    let house = remote.send(HOUSE_SHOW, &Nothing {}).await.ok();
     let holder = status.member.map(|id| {
         let mut machines = house.into_iter().flat_map(|house| house.machines);
         machines.find(|one| one.id == id).map_or_else(|| format!("member {id}"), |one| one.name)

@@ -22,7 +22,7 @@ impl Names {
     /// Collects all available names. Best effort: commands also work without them.
     pub(super) async fn of(remote: &Remote) -> Self {
         let mut keys = keystore();
-        // Ignore failures: older nodes lack this operation, and the caller may lack permission.
+        // Ignore failures: the caller may lack permission.
         if let Ok(list) = remote.send(NAME_LIST, &Nothing {}).await {
             keys.extend(list.names);
         }
@@ -45,14 +45,20 @@ impl Names {
         self.find(key).unwrap_or_else(|| key.to_owned())
     }
 
-    /// Returns the key's name, falling back to the abbreviated key.
+    /// Returns what a person is called, or else the key's name.
+    fn called(&self, key: &str) -> Option<String> {
+        let title = self.titles.as_ref().and_then(|titles| titles.get(key));
+        title.map(|title| printable(title).into_owned()).or_else(|| self.find(key))
+    }
+
+    /// Says who has `key`, falling back to its first digits.
     pub(super) fn or_short(&self, key: &str) -> String {
-        self.find(key).unwrap_or_else(|| short(key).to_owned())
+        self.called(key).unwrap_or_else(|| short(key).to_owned())
     }
 
     /// Formats `key` together with its name, if it has one.
     pub(super) fn with_key(&self, key: &str) -> String {
-        self.find(key).map_or_else(|| key.to_owned(), |name| format!("{name}, key {key}"))
+        self.called(key).map_or_else(|| key.to_owned(), |name| format!("{name}, key {key}"))
     }
 
     /// Resolves a name, a person's title or 64 hex digits to a public key.
@@ -72,7 +78,7 @@ impl Names {
         let first = found.next().ok_or_else(|| {
             Error::not_found(format!(
                 "key {wanted:?}: is not in your keystore, and the node knows no token or machine \
-                 with that name; see `althing key list`, `althing token list` and `althing \
+                 with that name; see `althing person list`, `althing key list`, `althing token list` and `althing \
                  members`, or give 64 hexadecimal digits"
             ))
         })?;
@@ -177,6 +183,7 @@ mod tests {
         for (typed, n) in [("Ann", 2), ("ann", 1), ("Grandma", 1)] {
             assert_eq!(names.key(typed).unwrap().to_string(), key(n), "{typed}");
         }
+        assert_eq!([1, 3].map(|n| names.or_short(&key(n))), ["Grandma", "nas"]);
     }
 
     #[test]

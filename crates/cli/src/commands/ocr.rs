@@ -10,7 +10,7 @@ use althing_ocr::{
     limits::FILE_BYTES_MAX,
 };
 use althing_operations::text::shell_word;
-use althing_protocol::released;
+use althing_protocol::phrases;
 
 /// Print the text of a picture or PDF, or read stored papers for `althing search`
 #[derive(Debug, clap::Args)]
@@ -58,7 +58,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         input.upload = Some(upload(&remote.client, SCRATCH, bytes).await?);
     }
     let named =
-        |error| if args.capsule { error } else { released::naming_upload(error, &args.file) };
+        |error| if args.capsule { error } else { phrases::naming_upload(error, &args.file) };
     let output = remote.send(AI_OCR, &input).await.map_err(named)?;
     if output.lines.is_empty() {
         context.out.note("found no text");

@@ -52,7 +52,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 
 async fn give(signer: &Remote, grants: &[v1::Grant]) -> Result<()> {
     let given = rights::submit(signer, &grants.iter().map(sys::grant).collect::<Vec<_>>()).await;
-    given.map(drop).map_err(|error| match error.kind {
+    given.map_err(|error| match error.kind {
         Kind::Denied => Error::denied(
             "key: may not grant in this realm; give the realm's newest 24 words, or the founder's key",
         ),

@@ -149,14 +149,7 @@ async fn install(remote: &Remote, args: Install) -> Outcome {
             left.push(name);
             continue;
         }
-        let done = deploy_sample(remote, &package).await;
-        let done =
-            if args.all { super::semantics::unless_too_new(name, done)? } else { Some(done?) };
-        let Some(done) = done else {
-            left.push(name);
-            continue;
-        };
-        installed.push(done);
+        installed.push(deploy_sample(remote, &package).await?);
         remote.out.say(format!("{name}: installed"))?;
     }
     remote.out.show(&json!({ "installed": installed, "left": left }), String::new)

@@ -17,7 +17,7 @@ const NOT_FOR_BACKUPS: &str = "this password can change and delete the same file
 /// Give a desktop or a phone its own WebDAV password
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-A password opens the files of the person who made it, and ends with that person's token.
+A password opens the files of the person who made it, and ends with that person's access.
 
 Examples:
   althing password new laptop

@@ -8,7 +8,7 @@ use crate::{
     package::handler::refuse_app,
     plugins::{self, FILE_EXTENSIONS, Folder, INTERPRETER, Shipped},
     prelude::*,
-    values::file_error,
+    values::read_within,
 };
 use althing_client::Endpoint;
 use althing_node::{
@@ -18,7 +18,7 @@ use althing_node::{
 };
 use althing_operations::{api::KV_DELETE, sys::DeleteInput};
 use althing_wasi::Foreign;
-use std::{fs, path::Path, time::Duration};
+use std::{path::Path, time::Duration};
 use tokio::sync::OnceCell;
 
 /// How often to check whether the node has noticed the removed plugins.
@@ -287,7 +287,7 @@ async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<Str
             names.join(", ")
         )));
     }
-    let bytes = fs::read(file).map_err(|e| file_error(file, &e))?;
+    let bytes = read_within(file, althing_protocol::limits::IMAGE_BYTES_MAX)?;
     refuse_app(file, &bytes, "a plugin")?;
     if let Some(foreign) = Foreign::read(&bytes) {
         return Err(Error::invalid(format!(

@@ -14,8 +14,7 @@ use std::{
 const POLL: Duration = Duration::from_millis(100);
 /// How often progress is printed if the bar is hidden.
 const NOTE_EVERY: Duration = Duration::from_secs(5);
-/// Stall timeout. The function count does not advance during metering and linking, and an older member reports no
-/// count.
+/// Stall timeout. The function count does not advance during metering and linking.
 const STALL_MINUTES_MAX: u64 = 10;
 
 /// Compiles an uploaded image, and waits until it can be activated. The remaining steps are quick.
@@ -30,7 +29,7 @@ pub(super) async fn prepare(remote: &Remote, image: &str) -> Result<()> {
             if is_ready(image, &status)? {
                 return Ok(());
             }
-            // An older node reports only its own count.
+            // An observer reports only its own count.
             let done = status.functions_done;
             let total = status.functions_total;
             status.members.push(format!("this node has compiled {done} of {total} functions"));

@@ -1,4 +1,4 @@
-//! `althing call`, `query`, `logs`.
+//! `althing call`, `query` and `program logs`.
 
 use super::{
     arguments::{self, By},
@@ -16,7 +16,7 @@ use althing_operations::{
     sys::CallInput,
     text::decode_base64,
 };
-use althing_protocol::{Hash, ProgramId, SYS, limits, released};
+use althing_protocol::{Hash, ProgramId, SYS, limits, phrases};
 use data_encoding::BASE64;
 use std::time::Duration;
 
@@ -147,7 +147,7 @@ fn operation_of_sys(method: &str) -> Result<&'static str> {
 
 /// Adds a pointer to the program's log if `error` is a panic, since outcomes omit the panic message.
 fn with_log(error: Error, program: &str) -> Error {
-    if !released::is_panic(&error) {
+    if !phrases::is_panic(&error) {
         return error;
     }
     error.reworded(format!(

@@ -3,10 +3,11 @@
 use super::{mqtt, titles};
 use crate::prelude::*;
 use althing_node::api::TitleKind;
-use althing_node::outputs::readings::{self, QualityShown, Reading, Readings};
-use althing_operations::{Op, known_fields};
-use althing_readings::api::{ListInput, READINGS_KEEP, READINGS_KEEP_QUERY, READINGS_LIST};
-use serde::Deserialize;
+use althing_node::outputs::readings::{QualityShown, Reading, Readings};
+use althing_operations::edit::{Edit, Patch};
+use althing_readings::api::{
+    KeepInput, ListInput, READINGS_KEEP, READINGS_KEEP_QUERY, READINGS_LIST,
+};
 use std::{collections::BTreeMap, time::Duration};
 
 pub(super) mod csv;
@@ -108,8 +109,8 @@ pub(super) async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer
 
 async fn list(remote: &Remote, prefix: Option<&str>) -> Outcome {
     let output = read(remote, prefix).await?;
-    let titles = titles::all(remote).await?;
-    let inputs = mqtt::inputs(remote).await?;
+    let titles = titles::all(remote).await;
+    let inputs = mqtt::inputs(remote).await;
     remote.out.show(&output, || {
         let title = |reading: &Reading| titles::of_series(&titles, &reading.series);
         let has_titles = output.readings.iter().any(|reading| title(reading).is_some());
@@ -129,7 +130,7 @@ async fn list(remote: &Remote, prefix: Option<&str>) -> Outcome {
 
 async fn rename(remote: &Remote, id: &str, title: &str) -> Outcome {
     let is_below = |series: String| series == id || series.starts_with(&format!("{id}/"));
-    let mut inputs = mqtt::inputs(remote).await?.into_keys();
+    let mut inputs = mqtt::inputs(remote).await.into_keys();
     let exists = !read(remote, Some(id)).await?.readings.is_empty()
         || inputs.any(|name| is_below(format!("{}/{name}", althing_mqtt::NODE)));
     // Allow removing the title of a series that no longer exists.
@@ -193,26 +194,19 @@ fn notes(reading: &Reading) -> String {
     [stale, quality, simulated].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// The response to `query:readings.keep.v1`.
-#[derive(Deserialize)]
-struct Retention(#[serde(deserialize_with = "known_fields")] readings::Keep);
-
 async fn keep(remote: &Remote, args: Keep) -> Outcome {
-    let Answer { output: Retention(before), mut json } =
-        remote.answer(Op::new(READINGS_KEEP_QUERY.name()), &Nothing {}).await?;
-    let keep = readings::Keep {
-        raw_days: args.raw.map_or(before.raw_days, |Days(days)| days),
-        minute_days: args.minutes.map_or(before.minute_days, |Days(days)| days),
-        hour_days: args.hours.map_or(before.hour_days, |Days(days)| days),
-    };
-    if args.raw.or(args.minutes).or(args.hours).is_some() {
-        // Preserve unknown fields from a newer node, which would otherwise reset them.
-        for (name, days) in json!(keep).as_object().into_iter().flatten() {
-            json[name] = days.clone();
-        }
-        remote.call(READINGS_KEEP.name(), json.clone()).await?;
+    let days = |days: Option<Days>| days.map(|Days(days)| days);
+    let patch = Patch::default()
+        .with("raw_days", days(args.raw))
+        .with("minute_days", days(args.minutes))
+        .with("hour_days", days(args.hours));
+    if !patch.is_empty() {
+        remote
+            .transact(READINGS_KEEP, &KeepInput { edit: Edit::new(patch, false), sign: false })
+            .await?;
     }
-    remote.out.show(&json, || {
+    let keep = remote.answer(READINGS_KEEP_QUERY, &Nothing {}).await?;
+    remote.out.show(&keep, || {
         let days = |days: Option<u32>| match days {
             Some(days) => output::counted(days.into(), "day"),
             None => "for ever".to_owned(),

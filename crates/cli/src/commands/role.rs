@@ -14,8 +14,9 @@ use althing_operations::{
 These roles are ready to use. Each gets its grants with its first member or its first grant.
   household  reads and changes all files and keys but the private ones, and sees the house
   guest      reads one folder; only for `althing token new NAME --role guest --prefix FOLDER`
-  reader     sees everything, and in the log also the names and values of private folders
+  reader     sees all files and keys but the private ones, and programs, actors and jobs
   writer     does the same, changes keys, and sends messages to actors
+  auditor    is a reader, and sees the log, which has the names and values of private folders
   operator   may do everything
   submitter  submits jobs
   worker     takes jobs

@@ -1,6 +1,6 @@
 //! Sample files and rules for `althing up --samples`. Removal is implemented in the web UI (`samples.ts`).
 
-use super::{capsule::upload, packages, poll, readings};
+use super::{capsule::upload, poll, readings};
 use crate::{plugins::Folder, prelude::*};
 use althing_capsules::Upload;
 use althing_capsules::api::{CAPSULE_PUT, PutInput};
@@ -57,7 +57,6 @@ pub(super) async fn add_rules(remote: &Remote, node: &Node, data: &Path) -> Resu
         poll(Duration::from_secs(1), WAIT, read, |it| has_sensor(&it.readings)).await?;
         let machine = althing_readings::node_name(node.realm(), &node.key(), "machine").await?;
         let series = format!("{machine}{SENSOR}");
-        packages::install_if_missing(remote, "alarm").await?;
         let alarm = json!({"name": "sample-damp", "series": series, "above": 80});
         remote.call("action:alarm.set.v1", alarm).await?;
         let fan = |speed: Option<u8>| json!({"node": machine, "speed": speed});

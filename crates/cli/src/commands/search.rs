@@ -52,13 +52,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     // Skip date search for JSON output, where scripts expect scores. They can use `althing media list --taken`.
     let period = text.as_deref().and_then(|text| text.parse::<Period>().ok());
     let period = period.filter(|_| !context.out.json());
-    // Older nodes do not support date search.
-    let pictures =
-        async || none_if(&[Kind::NotFound], media::find(&remote, &folder, text.clone()).await);
+    let pictures = async || media::find(&remote, &folder, text.clone()).await;
     let mut has_pictures = false;
     // List photos first only for a single day. A whole month's would bury the text matches.
     if period.is_some_and(Period::is_day)
-        && let Some(items) = pictures().await?.filter(|items| !items.is_empty())
+        && let items = pictures().await?
+        && !items.is_empty()
     {
         context.out.say(media::timeline(&items))?;
         has_pictures = true;
@@ -88,7 +87,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         // Dates and words are found without the model or permission to use it.
         Err(error) if lacks_model(&error) && period.is_some() => {
             if !has_pictures {
-                context.out.say(media::timeline(&pictures().await?.ok_or(error)?))?;
+                context.out.say(media::timeline(&pictures().await?))?;
             }
             return Ok(());
         }
@@ -102,7 +101,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&Matches { similar, words }, String::new)
 }
 
-/// Returns `None` if only a search by meaning is possible: the text is too long, or the node too old.
+/// Returns `None` if only a search by meaning is possible, because the text is too long.
 async fn find_words(
     remote: &Remote,
     folder: &str,
@@ -116,8 +115,7 @@ async fn find_words(
     loop {
         let limit = Some(limit - all.entries.len());
         let input = WordsInput { path: folder.into(), text: text.into(), after: all.next, limit };
-        let page = remote.send(VDFS_SEARCH_WORDS, &input).await;
-        let Some(page) = none_if(&[Kind::NotFound], page)? else { return Ok(None) };
+        let page = remote.send(VDFS_SEARCH_WORDS, &input).await?;
         let is_last = page.next.is_none() || Some(page.entries.len()) >= limit;
         let entries = all.entries.into_cleared().chain(page.entries.into_cleared()).collect();
         all = WordMatches { entries, ..page };

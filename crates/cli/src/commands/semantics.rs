@@ -6,23 +6,22 @@ use althing_node::{
     outputs::semantics::{MemberSemantics, SemanticsShown, SwitchChecked},
 };
 use althing_operations::{api::SEMANTICS_RAISE, sys::SwitchInput};
-use althing_protocol::{Cause, SEMANTICS_FIRST};
 use serde::Serialize;
 
 /// Show or raise the realm's semantics number
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The semantics are the rules by which nodes run the log. A binary runs every number up to its own.
-First replace the binary on all machines, then raise the number. The switch requires the grant
-sys/semantics. After the switch, older binaries cannot run the realm.
+Once all members run a new version, an owner's machine switches the realm by itself. Otherwise
+`althing status` names the command, which requires the grant sys/semantics. After the switch, older
+binaries cannot run the realm.
 
-Before the switch, the leader saves the snapshot before-semantics-NUMBER. The realm can go back to
-this snapshot. If several members vote, all but one must then join again.
+Before the switch, the leader saves the snapshot before-semantics-NUMBER, and keeps it for 30 days.
 
 Examples:
   althing semantics
-  althing semantics 3 --dry-run
-  althing semantics 3")]
+  althing semantics 4 --dry-run
+  althing semantics 4")]
 pub(crate) struct Args {
     /// Switch the realm to this number
     number: Option<u32>,
@@ -44,23 +43,12 @@ struct Switched {
     index: Option<u64>,
 }
 
-/// Turns a "semantics too old" error into a warning and `None`, so that bulk deployments can skip `package`.
-pub(super) fn unless_too_new<T>(package: &str, deployed: Result<T>) -> Result<Option<T>> {
-    match deployed {
-        Err(error) if error.is(Cause::SemanticsTooOld) => {
-            eprintln!("{package} was skipped: {}", printable(&error.message));
-            Ok(None)
-        }
-        deployed => deployed.map(Some),
-    }
-}
-
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let Some(to) = args.number else { return show(context).await };
     // Use a long timeout, because the leader writes a full snapshot first.
     let remote = context.patient_remote().await?;
     let input = SwitchInput { to, anyway: args.anyway };
-    let checked = remote.send(SEMANTICS_CHECK, &input).await.map_err(name_old_node)?;
+    let checked = remote.send(SEMANTICS_CHECK, &input).await?;
     let index =
         if args.dry_run { None } else { Some(remote.send(SEMANTICS_RAISE, &input).await?.index) };
     let switched = Switched { checked, dry_run: args.dry_run, index };
@@ -68,8 +56,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 async fn show(context: &Context) -> Outcome {
-    let shown = context.remote().await?.answer(SEMANTICS_SHOW, &Nothing {}).await;
-    let shown = shown.map_err(name_old_node)?;
+    let shown = context.remote().await?.answer(SEMANTICS_SHOW, &Nothing {}).await?;
     context.out.show(&shown, || {
         let doubt = shown
             .unsettled
@@ -79,17 +66,6 @@ async fn show(context: &Context) -> Outcome {
     })
 }
 
-/// Rewrites `not-found` as an outdated-node error, since that is its only cause for these queries.
-fn name_old_node(error: Error) -> Error {
-    if error.kind != Kind::NotFound {
-        return error;
-    }
-    Error::conflict(format!(
-        "node: runs only semantics {SEMANTICS_FIRST}, and cannot switch; stop the node, and start it \
-         with this binary"
-    ))
-}
-
 fn advice(shown: &SemanticsShown) -> String {
     let SemanticsShown { semantics, newest, members, .. } = shown;
     let next = if semantics >= newest {
@@ -97,9 +73,11 @@ fn advice(shown: &SemanticsShown) -> String {
     } else if members.is_empty() {
         format!("This node can run semantics {newest}.")
     } else if members.iter().all(|member| member.can_run(*newest)) {
-        format!("All members can run {newest}. To switch: althing semantics {newest}")
+        format!(
+            "All members can run {newest}. If it does not switch by itself: althing semantics {newest}"
+        )
     } else {
-        format!("Before you switch to {newest}, start all members with the new binary.")
+        format!("It can switch to {newest} once all members run the new binary.")
     };
     format!("The realm runs semantics {semantics}. {next}")
 }
@@ -117,13 +95,10 @@ fn report(switched: &Switched) -> String {
     let SwitchChecked { from, to, leader, left_behind } = &switched.checked;
     let leader = leader.map_or_else(|| "The leader".to_owned(), |id| format!("Member {id}"));
     let mut lines = vec![match switched.index {
-        None => format!(
-            "The realm can switch from semantics {from} to {to}. This was a dry run.\n\
-             To undo the switch, you restore a snapshot and lose all later writes."
-        ),
+        None => format!("The realm can switch from semantics {from} to {to}. This was a dry run."),
         Some(index) => format!(
             "The realm runs semantics {to} since entry {index}.\n\
-             {leader} saved the snapshot before-semantics-{to}. `althing snapshot restore` goes back to it."
+             {leader} saved the snapshot before-semantics-{to}."
         ),
     }];
     lines.extend(left_behind.iter().map(|id| {

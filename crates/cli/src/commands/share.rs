@@ -17,7 +17,7 @@ use althing_capsules::{
 use althing_client::{Endpoint, Token};
 use althing_node::api::address::ADDRESS_SHOW;
 use althing_operations::text::shell_word;
-use althing_protocol::{Cause, PublicKey, SYS};
+use althing_protocol::{PublicKey, SYS};
 use std::{path::PathBuf, time::Duration};
 
 /// Share files and folders by a link
@@ -91,7 +91,7 @@ async fn new(context: &Context, args: &New) -> Outcome {
     context.refuse_key("links")?;
     let remote = context.remote().await?;
     let input = input(&remote, args).await?;
-    let url = remote.send_if_offered(ADDRESS_SHOW).await?.and_then(|address| address.url);
+    let url = remote.send(ADDRESS_SHOW, &Nothing {}).await.ok().and_then(|address| address.url);
     let url = url.unwrap_or_else(|| remote.client.endpoint().url.to_string());
     let link = remote.send(SHARE_CREATE, &input).await?;
     let mut notes =
@@ -186,11 +186,10 @@ fn summary(paths: &[String]) -> Option<String> {
 
 /// Names the links that end when `key` loses its rights. Call this while it still has them.
 pub(super) async fn ending_with(remote: &Remote, key: &PublicKey) -> Option<String> {
-    let mut links = match remote.send(SHARE_LIST, &ShareListInput { path: "/".into() }).await {
-        Ok(list) => list.links,
-        Err(error) if error.is(Cause::UnknownOperation) => return None,
-        Err(_) => return Some("If the key made shared links, they have ended.".into()),
+    let Ok(list) = remote.send(SHARE_LIST, &ShareListInput { path: "/".into() }).await else {
+        return Some("If the key made shared links, they have ended.".into());
     };
+    let mut links = list.links;
     let creator = Some(key.to_string());
     links.retain(|link| !link.has_ended && link.creator_key == creator);
     let line = |link: &SharedLink| match &link.paths[..] {

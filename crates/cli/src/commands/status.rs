@@ -34,7 +34,7 @@ pub(crate) struct Args {
 /// A point-in-time status report from a node.
 struct Report {
     status: Answer<Status>,
-    /// Cluster overview, or `None` if the node is too old to provide it.
+    /// Cluster overview, or `None` if the node does not provide it to this caller.
     house: Option<Result<House>>,
 }
 
@@ -150,9 +150,7 @@ fn hashes(status: &Status) -> String {
 
 /// Formats the log's clock, which drives timers and the expiry of grants and invitations.
 fn clock(status: &Status) -> String {
-    // An older node reports only the time of its last entry.
-    let now_us = status.clock_us.max(status.timestamp_us);
-    let now = time(now_us);
+    let now = time(status.clock_us);
     if status.clock_ahead_us == 0 {
         return now;
     }

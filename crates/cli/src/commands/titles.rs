@@ -5,9 +5,9 @@ use althing_context::{records::check_name, titles};
 use althing_node::api::{TITLE_LIST, TITLE_SET, TitleInput, TitleKind, Titles};
 use althing_operations::text::on_one_line;
 
-/// Fetches all titles. Returns none if the caller lacks permission or the node is too old.
-pub(super) async fn all(remote: &Remote) -> Result<Titles> {
-    Ok(remote.send_if_offered(TITLE_LIST).await?.unwrap_or_default())
+/// Fetches all titles. Returns none if they are not available to the caller.
+pub(super) async fn all(remote: &Remote) -> Titles {
+    remote.send(TITLE_LIST, &Nothing {}).await.unwrap_or_default()
 }
 
 pub(super) async fn set(remote: &Remote, kind: TitleKind, id: &str, title: &str) -> Result<()> {

@@ -4,41 +4,34 @@ pub(super) mod guest;
 mod issue;
 pub(super) mod lifetime;
 mod s3;
+pub(super) mod whereabouts;
 
 use super::{
     automation::authors,
-    grant, page,
+    grant,
     titles::{self, Known},
 };
 use crate::{prelude::*, values};
 use althing_context::container::is_in_container;
 use althing_node::{
-    api::{TOKEN_CREATE, TOKEN_LIST, TOKEN_REVOKE, TitleKind, TokenInput},
+    api::{TOKEN_CREATE, TOKEN_LIST, TitleKind, TokenInput},
     outputs::tokens::Listed,
 };
 use althing_operations::presets;
 use althing_protocol::SYS;
 use std::{
-    fs::OpenOptions,
+    fs::{File, OpenOptions},
     io::{self, Write as _},
     os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
     time::Duration,
 };
 
-const QR_ADVICE: &str = "\
-Scan it with the phone's camera. The browser warns first, because the realm made its certificate \
-itself. Install the certificate that the page offers: the warning ends, and the page can move to \
-another machine if one dies.
-
-If the phone does not find this name, use a member's address in its place: `althing address` lists \
-them.";
-
 /// Manage access tokens for people, phones and programs
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Every node of the realm accepts the token. Each token has a key, and the grants of this key say what
-the token may do.
+the token may do. For somebody who lives here, `althing person add` also makes a private folder.
 
 Examples:
   althing token new phone --role household --qr
@@ -82,8 +75,8 @@ pub(crate) struct New {
     /// Only at this path and below it. With a role, the token gets the role's grants that apply there
     #[arg(long, value_name = "PATH")]
     prefix: Option<String>,
-    /// A role, with its grants. Ready to use: household, guest (with --prefix), reader, writer,
-    /// operator, submitter, worker, locker
+    /// A role, with its grants. Ready to use: household, owner, guest (with --prefix), reader, writer,
+    /// auditor, operator, submitter, worker, locker
     #[arg(long, value_name = "ROLE")]
     role: Option<String>,
     /// Let a guest see where photos and videos were taken; by default, GPS positions are removed
@@ -116,7 +109,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn known(remote: &Remote) -> Result<Vec<Known>> {
-    let mut titles = titles::all(remote).await?.people;
+    let mut titles = titles::all(remote).await.people;
     let tokens = remote.send(TOKEN_LIST, &Nothing {}).await?.tokens.into_iter();
     Ok(tokens.map(|token| Known { title: titles.remove(&token.key), id: token.name }).collect())
 }
@@ -165,19 +158,16 @@ async fn revoke(context: &Context, typed: String, with_grants: bool, adopt: bool
     let remote = context.remote().await?;
     let name = &id_of(&remote, typed).await?;
     let found = named(&remote, name).await?;
-    let (everywhere, here): (Vec<_>, Vec<_>) = found.iter().partition(|token| token.is_everywhere);
     // The automations of a node-local token keep running as long as its key has grants.
     let ending = found.iter().filter(|token| token.is_everywhere || with_grants || adopt);
     let keys = Vec::from_iter(ending.map(|token| token.key.as_str()));
     let mut notes = authors::offer_to_adopt(&remote, &keys, adopt).await;
-    for token in &everywhere {
-        notes.extend(issue::end(&remote, &token.key).await?);
+    // Each call ends one token of this name. If there is none, the node says so.
+    for _ in 0..found.len().max(1) {
+        notes.extend(issue::end(&remote, name).await?);
     }
-    if everywhere.is_empty() || !here.is_empty() {
-        remote.send(TOKEN_REVOKE, &TokenInput { name: name.into() }).await?;
-        let keys: Vec<String> = here.iter().map(|token| token.key.clone()).collect();
-        notes.extend(grant::left(&remote, &keys, with_grants).await?);
-    }
+    let here = found.iter().filter(|token| !token.is_everywhere).map(|token| token.key.clone());
+    notes.extend(grant::left(&remote, &Vec::from_iter(here), with_grants).await?);
     let left = (!notes.is_empty()).then(|| notes.join("\n"));
     context.out.show(&json!({ "name": name, "note": left }), || {
         [vec![format!("revoked the token of {name}")], notes].concat().join("\n")
@@ -203,15 +193,11 @@ async fn new(context: &Context, mut args: New) -> Outcome {
 }
 
 async fn make(context: &Context, remote: &Remote, args: &New) -> Outcome {
-    // If the caller may not list tokens, a duplicate name goes unnoticed. The two are then distinguished by their keys.
-    if named(remote, &args.name).await.is_ok_and(|found| !found.is_empty()) {
-        return Err(presets::name_is_taken(&args.name).into());
-    }
     if args.s3 {
         return s3::new(remote, args).await;
     }
     let is_plain = args.grant.is_empty() && args.role.is_none() && !args.qr;
-    let issued = match issue::issue(remote, args, issue::Names::Nodes).await {
+    let issued = match issue::issue(remote, args, whereabouts::Names::Nodes).await {
         Err(error) if error.kind == Kind::Denied && is_plain => {
             return new_here(remote, args, &error).await;
         }
@@ -222,17 +208,15 @@ async fn make(context: &Context, remote: &Remote, args: &New) -> Outcome {
         "name": args.name, "key": issued.key, "token": *token, "page": issued.page, "notes": issued.notes,
     });
     if let Err(error) = write_out_file(args, &token, &mut output) {
-        issue::end(remote, &issued.key).await?;
+        issue::end(remote, &args.name).await?;
         return Err(error.into());
     }
     let page = issued.page.as_ref().filter(|_| args.qr);
-    let shown = page.map(|page| page::qr(page).map(|code| (page, code))).transpose()?;
+    let for_phone = page.map(|page| whereabouts::for_phone(page)).transpose()?;
     context.out.show(&output, || {
         let mut lines = vec![key_and_token(args, &issued.key, &token)];
         lines.extend(issued.notes.iter().cloned());
-        if let Some((page, code)) = &shown {
-            lines.push(format!("\n{code}\n{page}\n\n{QR_ADVICE}"));
-        }
+        lines.extend(for_phone);
         lines.join("\n")
     })
 }
@@ -244,9 +228,9 @@ pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> O
         ["observer".to_owned()].into_iter().chain((2..).map(|n| format!("observer-{n}")));
     let name = names.find(|name| list.tokens.iter().all(|it| it.name != *name)).unwrap_or_default();
     let args = New { name, grant: vec![format!("{SYS}/log_read|status")], ttl, ..New::default() };
-    let issued = issue::issue(remote, &args, issue::Names::Voters).await?;
+    let issued = issue::issue(remote, &args, whereabouts::Names::Voters).await?;
     if issued.token.nodes().is_empty() {
-        issue::end(remote, &issued.key).await?;
+        issue::end(remote, &args.name).await?;
         return Err(Error::conflict(
             "observer: no member listens for other machines, so an observer could not connect; on \
              a voter, run `althing config set http.listen 0.0.0.0:3000`, and start it again",
@@ -267,10 +251,14 @@ pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> O
 
 /// Creates a node-local token, for a caller that may manage the node but not the realm.
 async fn new_here(remote: &Remote, args: &New, why: &Error) -> Outcome {
+    // If the caller may not list tokens, a namesake in the realm goes unnoticed. Their keys then tell the two apart.
+    if named(remote, &args.name).await.is_ok_and(|found| !found.is_empty()) {
+        return Err(presets::name_is_taken(&args.name).into());
+    }
     let Answer { output: made, json: mut output } =
         remote.answer(TOKEN_CREATE, &TokenInput { name: args.name.clone() }).await?;
     if let Err(error) = write_out_file(args, &made.token, &mut output) {
-        remote.send(TOKEN_REVOKE, &TokenInput { name: args.name.clone() }).await?;
+        issue::end(remote, &args.name).await?;
         return Err(error.into());
     }
     output["notes"] = json!([format!("only this node accepts it: {}", why.message)]);
@@ -310,10 +298,13 @@ fn key_and_token(args: &New, key: &str, token: &str) -> String {
 }
 
 /// Creates a file that only its owner can access. Never overwrites.
-pub(super) fn write_secret(path: &Path, secret: &str) -> Result<()> {
+pub(super) fn create_secret(path: &Path) -> Result<File> {
     let opened = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    let mut file = opened.map_err(|e| creation_error(path, &e, is_in_container()))?;
-    writeln!(file, "{secret}").map_err(|e| values::file_error(path, &e))
+    opened.map_err(|e| creation_error(path, &e, is_in_container()))
+}
+
+pub(super) fn write_secret(path: &Path, secret: &str) -> Result<()> {
+    writeln!(create_secret(path)?, "{secret}").map_err(|e| values::file_error(path, &e))
 }
 
 fn creation_error(path: &Path, cause: &io::Error, is_in_container: bool) -> Error {
@@ -329,7 +320,7 @@ fn creation_error(path: &Path, cause: &io::Error, is_in_container: bool) -> Erro
 async fn list(context: &Context) -> Outcome {
     let remote = context.remote().await?;
     let output = remote.answer(TOKEN_LIST, &Nothing {}).await?;
-    let titles = titles::all(&remote).await?.people;
+    let titles = titles::all(&remote).await.people;
     context.out.show(&output, || {
         Columns::of(output.tokens.iter())
             .column("NAME", |token| match titles.get(&token.key) {

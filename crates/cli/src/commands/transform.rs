@@ -71,7 +71,7 @@ impl Args {
 pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     let input = read(&args.file)?;
     let chain = chain(args)?;
-    chain.unused_args().for_each(|(_, note)| context.out.note(&note));
+    chain.unused_args().for_each(|note| context.out.note(&note));
     let output = chain.stream(input);
     let Some(out) = &args.out else { return Ok(print(output).await?) };
     let bytes = write(output, out).await?;

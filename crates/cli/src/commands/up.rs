@@ -4,9 +4,7 @@ mod container;
 mod progress;
 mod setup;
 
-use super::{
-    deploy, init, installer, observe, page, plugins, semantics::unless_too_new, settings::Settings,
-};
+use super::{deploy, init, installer, observe, page, plugins, settings::Settings};
 use crate::{
     allocator,
     diagnostics::{self, LogFile},
@@ -17,6 +15,7 @@ use crate::{
 use althing_client::{Endpoint, shell_word};
 use althing_context::container::is_in_container;
 use althing_node::{BoardKind, Config, Elsewhere, Node, Overrides};
+use althing_protocol::Cause;
 use clap::builder::FalseyValueParser;
 use setup::{Board, Setup};
 use std::{
@@ -129,7 +128,6 @@ async fn run_node(context: &Context, args: Args) -> Outcome {
         welcome(context, &data, &node, args.packages.as_deref()).await?;
         report_refusal(context, &node).await?;
         report_clock_ahead(context, &node)?;
-        report_missing_grants(context, &node)?;
         let setup = Setup {
             samples: args.samples,
             board: is_simulated.then_some(Board { node: &node, data: &data }),
@@ -246,7 +244,7 @@ fn elsewhere(text: &str) -> Result<Elsewhere, String> {
 async fn end(context: &Context, node: &Node) -> Outcome {
     const POLL_INTERVAL: Duration = Duration::from_secs(1);
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        node.realm().pause(POLL_INTERVAL).await;
         match node.realm().stopped() {
             None => {}
             Some(_) if node.realm().has_diverged() => {}
@@ -267,8 +265,14 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
         let remote = context.own_remote().await?;
         for package in Package::read_all(dir)? {
             let name = package.program.to_string();
-            let done = deploy::deploy_package(&remote, &package).await;
-            deployed.extend(unless_too_new(&name, done)?.map(|_| name));
+            match deploy::deploy_package(&remote, &package).await {
+                Ok(_) => deployed.push(name),
+                // The node must keep running, or the upgrade would never end.
+                Err(error) if error.is(Cause::SemanticsTooOld) => {
+                    eprintln!("{name} was skipped: {}", printable(&error.message));
+                }
+                Err(error) => return Err(error.into()),
+            }
         }
     }
     let status = node.realm().status()?;
@@ -335,19 +339,6 @@ fn report_clock_ahead(context: &Context, node: &Node) -> Outcome {
     context.out.say(format!(
         "\nThe log's clock is {ahead} ahead of this machine's clock. Timers, grants and invitations follow \
          the log's clock. If the machine's clock is wrong, correct it."
-    ))
-}
-
-/// Warns about missing grants in realms created before capsules or readings were introduced.
-fn report_missing_grants(context: &Context, node: &Node) -> Outcome {
-    let missing = node.missing_grants();
-    if missing.is_empty() {
-        return Ok(());
-    }
-    let commands = missing.join("\n  ");
-    context.out.say(format!(
-        "\nThis realm lacks grants that files, readings or commands require. Run this once, on the machine \
-         that created the realm:\n  {commands}"
     ))
 }
 

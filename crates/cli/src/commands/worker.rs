@@ -53,7 +53,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     worker.describe().iter().for_each(|line| context.out.note(line));
     let standing = worker.standing();
     let stop = CancellationToken::new();
-    let work = spawn(worker.run(watch::channel(machine_labels()).1, stop.clone()));
+    let work =
+        spawn(std::sync::Arc::new(worker).run(watch::channel(machine_labels()).1, stop.clone()));
     let outcome = tokio::select! {
         outcome = report_states(context, &name, &key, standing) => outcome,
         () = signals.any() => context.out.say("stopping"),

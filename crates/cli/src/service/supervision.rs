@@ -39,7 +39,7 @@ pub(crate) fn stopping() {
 /// Signals readiness to systemd, then pings the watchdog after each successful health check.
 pub(crate) async fn supervise(node: &Node) -> Infallible {
     notify_systemd(&[NotifyState::Ready, NotifyState::Status(SERVING)]);
-    let Some(period) = sd_notify::watchdog_enabled() else { return future::pending().await };
+    let Some(period) = sd_notify::watchdog_enabled() else { future::pending::<Infallible>().await };
     let pause = period / CHECKS_PER_PERIOD;
     let mut backlog = None;
     loop {

@@ -57,7 +57,7 @@ fn restore(house: &House, new: &User, more: &[&str]) -> althing_harness::Ran {
 fn incomplete_backup_is_reported_and_not_counted_as_successful() {
     let house = with_words();
     house.random("video", 20 * MIB);
-    house.says("capsule put video /videos/");
+    house.says("file put video /videos/");
     let complete = house.json("backup usb/");
     let chunks = house.user.path("data/capsules/chunks");
     let disk = house.user.path("disk");
@@ -85,7 +85,7 @@ fn incomplete_backup_is_reported_and_not_counted_as_successful() {
 fn bit_flip_damages_only_one_capsule_and_the_next_backup_repairs_it() {
     let house = with_words();
     house.random("photo", 3 * MIB);
-    house.says("capsule put photo /");
+    house.says("file put photo /");
     house.put("/letter", "whole");
     flip(&packs(&house, &house.json("backup usb/"))[0], |length| length / 2);
 
@@ -95,7 +95,7 @@ fn bit_flip_damages_only_one_capsule_and_the_next_backup_repairs_it() {
     assert!(partial.code == 0 && partial.err.contains("file /photo: is lost"), "{partial:?}");
     assert!(!partial.err.contains("/letter"), "{partial:?}");
     let _node = new.up();
-    assert_eq!(new.says(&["capsule", "get", "/letter"]), "whole");
+    assert_eq!(new.says(&["file", "get", "/letter"]), "whole");
 
     house.ends("backup usb/ --check", 2, "has been altered");
     house.ends("backup usb/ --list", 0, "is damaged");
@@ -122,7 +122,7 @@ fn damaged_state_error_suggests_the_newest_intact_backup() {
 fn single_files_are_restored_from_only_their_own_packs() {
     let house = with_words();
     let film = house.random("film", 20 * MIB);
-    house.says("capsule put film /films/");
+    house.says("file put film /films/");
     let first = house.json("backup usb/");
     for path in ["/docs/tax.pdf", "/docs/2026/ä b", "/docs2/other"] {
         house.put(path, path);
@@ -152,18 +152,32 @@ fn single_files_are_restored_from_only_their_own_packs() {
 }
 
 #[test]
-fn doctor_reports_unencrypted_backups_and_backups_for_another_key() {
+fn a_backup_needs_a_key_and_unencrypted_ones_are_a_problem_while_they_remain() {
     let house = House::new();
-    house.says("backup open/");
-    house.ends("doctor", 1, "has no recovery key");
+    house.ends("backup open/", 5, "althing key recovery");
+    assert!(!house.user.path("open").exists());
+    house.says("backup open/ --unencrypted");
     has_findings(&house, &["backup-clear"]);
     house.says("key recovery --out words");
+    house.says("backup open/");
+    house.ends("status", 0, "Some backups are not encrypted");
     house.says("backup usb/");
+    fs::remove_dir_all(house.user.path("open")).unwrap();
     has_findings(&house, &[]);
     house.ends("key recovery --replace --out new", 0, "Take one now");
     has_findings(&house, &["backup-key"]);
     house.says("backup usb/");
     has_findings(&house, &[]);
+}
+
+#[test]
+fn a_backup_by_hand_does_not_inherit_damage() {
+    let house = with_words();
+    house.random("photo", 3 * MIB);
+    house.says("file put photo /");
+    flip(&packs(&house, &house.json("backup usb/"))[0], |length| length / 2);
+    house.says("backup usb/");
+    house.ends("restore usb/ --words words --dry-run", 0, "can be restored");
 }
 
 #[test]
@@ -184,8 +198,10 @@ fn heartbeat_is_sent_only_after_a_successful_backup() {
     let to = format!("backup.to={}", user.path("nightly").display());
     let flags = ["--set", &to, "--set", "backup.heartbeat=alive"];
     let house = House::of(user, &flags);
-    has_findings(&house, &["backup-clear", "backup-schedule"]);
-    house.ends("doctor", 1, "backup.heartbeat failed");
+    house.soon("doctor", "has no recovery key to encrypt it to");
+    house.says("key recovery --out words");
+    house.soon("doctor", "backup.heartbeat failed");
+    has_findings(&house, &["backup-schedule"]);
 
     assert_eq!(house.user.run_with(&["credentials", "store", "alive"], address.as_bytes()).code, 0);
     let id = house.json("backup usb/")["backup"]["id"].to_string();
@@ -201,7 +217,8 @@ fn doctor_reports_a_missing_backup_disk_before_the_next_run() {
     let user = User::new();
     let [usb, away] = ["usb", "away"].map(|name| user.path(name));
     let house = House::of(user, &["--set", &format!("backup.to={}", usb.display())]);
-    has_findings(&house, &["backup-clear"]);
+    house.says("key recovery --out words");
+    house.soon("doctor", "The last complete backup");
     fs::rename(usb, away).unwrap();
     assert!(findings(&house).contains(&"backup-missing".to_owned()));
 }
@@ -236,13 +253,13 @@ fn restore_fails_if_the_expected_disk_is_not_mounted() {
 }
 
 #[test]
-fn restored_schedule_is_reported_until_resumed() {
+fn a_restored_schedule_waits_until_the_realm_is_opened() {
     let old = with_words();
-    let resume = format!("config set backup.to {}", old.user.path("usb").display());
+    let schedule = format!("config set backup.to {}", old.user.path("usb").display());
     old.says("config set backup.keep_weekly 520");
     // The backup includes the schedule's lease, so the new machine waits one interval for it to expire.
     old.says("config set backup.interval 10s");
-    old.says(&resume);
+    old.says(&schedule);
     let backups = || Archive::open(&Place::Folder(old.user.path("usb"))).ok()?.list().ok();
     let until_new_backup = |known: &[String]| {
         althing_harness::until("a scheduled backup", || {
@@ -253,19 +270,16 @@ fn restored_schedule_is_reported_until_resumed() {
     old.says("config unset backup.to");
 
     let user = User::new();
-    let said = restore(&old, &user, &[]).out;
-    assert!(said.contains(&resume), "{said}");
+    assert_eq!(restore(&old, &user, &[]).code, 0);
     let new = House::of(user, &[]);
-    has_findings(&new, &["backup-paused"]);
+    new.ends("status", 0, "is closed");
     // Retention settings must be restored too, or the default would delete years of backups.
-    let settings = fs::read_to_string(new.user.path("data/config/host.toml")).unwrap();
-    assert!(settings.contains("keep_weekly = 520"), "{settings}");
+    assert_eq!(new.json("config get backup.keep_weekly")["value"], "520");
 
     let of_old_machine = backups().unwrap();
-    new.says(&resume);
+    new.says("open --yes");
     until_new_backup(&of_old_machine);
     has_findings(&new, &[]);
-    assert!(!new.user.path("data/config/backup-paused").exists());
 }
 
 #[test]
@@ -277,7 +291,7 @@ fn a_backup_into_the_data_directory_is_refused() {
         house.ends(&set(to), 2, "is inside the data directory");
     }
     house.says(&set("data/../data-backups"));
-    house.ends("backup link/backups/", 0, "is inside the data directory");
+    house.ends("backup link/backups/ --unencrypted", 0, "is inside the data directory");
 }
 
 #[test]
@@ -295,8 +309,8 @@ fn status_does_not_rely_on_a_backup_that_would_be_lost_with_the_data() {
 fn a_lack_of_encryption_does_not_hide_the_shared_disk() {
     let house = House::new();
     house.put("/photo", "bytes");
-    house.ends("backup usb/", 0, "on the same disk as the data");
-    house.soon("status", "a look, and the last backup is on the same disk");
+    house.ends("backup usb/ --unencrypted", 0, "on the same disk as the data");
+    house.ends("doctor", 1, "It is on the same disk as the data");
 }
 
 #[test]
@@ -312,9 +326,9 @@ fn denied_backup_destination_suggests_omitting_the_token() {
 fn killed_restore_leaves_a_visible_temp_file_that_a_rerun_removes() {
     let house = with_words();
     let film = house.random("film", MIB);
-    house.says("capsule put film /");
+    house.says("file put film /");
     house.says("backup usb/");
-    let hash = althing_protocol::Hash::of(b"/film");
+    let hash = althing_protocol::Hash::of(b"film");
     house.user.write(&format!("out/althing-unfinished-{hash}"), "the first bytes");
     house.says("restore usb/ --words words --path /film --to out");
     assert!(house.read("out/film") == film);

@@ -26,7 +26,7 @@ fn uploads_only_changes_and_deletes_only_with_the_delete_flag() {
     assert_eq!(counts(&house.json(&format!("{INGEST} --delete --dry-run"))), [0, 0, 1, 2]);
     assert_eq!(counts(&house.json(&format!("{INGEST} --delete"))), [0, 0, 1, 2]);
     assert_eq!(house.paths("/r"), ["/r/2026/ä b", "/r/a"]);
-    assert_eq!(house.says("capsule get /r/a") + &house.says("sidecar get /r/a note"), "twopaid");
+    assert_eq!(house.says("file get /r/a") + &house.says("sidecar get /r/a note"), "twopaid");
 }
 
 #[test]
@@ -37,10 +37,10 @@ fn capsules_from_other_writers_are_left_untouched() {
     }
     house.put("/r/taken", "call");
     house.ends(INGEST, 1, "--replace");
-    assert_eq!(house.says("capsule get /r/taken"), "call");
+    assert_eq!(house.says("file get /r/taken"), "call");
     assert_eq!(counts(&house.json(&format!("{INGEST} --replace"))), [0, 1, 0, 2]);
     house.says("ingest other --contents --prefix /r --delete");
-    house.says("capsule cp /r/a /r/copy");
+    house.says("file cp /r/a /r/copy");
     house.put("/r/b", "phone");
     for name in ["in/a", "in/b", "in/taken"] {
         fs::remove_file(house.user.path(name)).unwrap();
@@ -83,7 +83,7 @@ fn unmounted_disk_with_stray_files_does_not_cause_deletions() {
         fs::remove_dir_all(&place).unwrap();
         fs::rename(disk, place).unwrap();
     }
-    assert_eq!(house.says("capsule get /r/usb/.DS_Store"), "real");
+    assert_eq!(house.says("file get /r/usb/.DS_Store"), "real");
 
     // A folder moved to a new disk is accepted, because it still contains its files.
     fs::rename(house.user.path("in"), house.user.path("old")).unwrap();
@@ -144,7 +144,7 @@ fn watch_uploads_a_file_only_after_it_is_fully_written() {
     until("the changes", || {
         (house.paths("/files") == ["/files/new/a", "/files/scan"]).then_some(())
     });
-    assert_eq!(house.says("capsule get /files/scan"), "first page");
+    assert_eq!(house.says("file get /files/scan"), "first page");
     watch.interrupt();
 }
 

@@ -22,10 +22,10 @@ fn empty_mount_point_rejects_writes_until_the_disk_is_accepted() {
     let house = House::of(user, &[]);
     house.user.write("letter", "new");
     house.ends("doctor", 1, "Mount the disk");
-    house.ends("capsule put letter /", 5, "mount the disk");
+    house.ends("file put letter /", 5, "mount the disk");
     assert!(!disk.join("chunks").exists());
     house.says("doctor --accept-disk");
-    house.says("capsule put letter /");
+    house.says("file put letter /");
     assert!(!house.user.run(&["doctor"]).out.contains("capsules-disk"));
 
     // Switch back to the old disk, which lacks the file written since.
@@ -42,7 +42,7 @@ fn upload_larger_than_the_free_space_is_rejected_up_front() {
     let house = House::of(user, &["--set", &format!("capsules.reserve_bytes={reserve}")]);
     fs::File::create(house.user.path("large.img")).unwrap().set_len(1_000 << 30).unwrap();
     let large = house.user.path("large.img").display().to_string();
-    let (_, kind, said) = house.user.fails(&["capsule", "put", &large, "/"]);
+    let (_, kind, said) = house.user.fails(&["file", "put", &large, "/"]);
     assert!(kind == "exhausted" && said.contains("1024000 MiB of files, with room for"), "{said}");
     assert!(!house.user.path("data/capsules/chunks").exists());
 }

@@ -8,19 +8,19 @@ use walkdir::WalkDir;
 fn file_round_trips_in_full_and_by_range() {
     let house = House::new();
     let bytes = house.random("a.bin", 3 << 20);
-    house.says("capsule put a.bin in/ --type a/b --meta place=Vik=1");
-    let capsule = &house.json("capsule stat /in/a.bin")["capsule"];
+    house.says("file put a.bin in/ --type a/b --meta place=Vik=1");
+    let capsule = &house.json("file stat /in/a.bin")["capsule"];
     assert!(capsule["content_type"] == "a/b" && capsule["metadata"]["place"] == "Vik=1");
-    house.says(&format!("capsule get {} b.bin", capsule["id"].as_str().unwrap()));
+    house.says(&format!("file get {} b.bin", capsule["id"].as_str().unwrap()));
     assert!(house.read("b.bin") == bytes);
-    assert_eq!(house.bytes("capsule get /in/a.bin --range 5-9"), bytes[5..10]);
-    assert_eq!(house.bytes("capsule get /in/a.bin --range -3"), bytes[bytes.len() - 3..]);
-    house.ends("capsule get /in/a.bin --range 9-5", 2, "expected a range like");
-    house.ends("capsule get /in/a.bin --range 9999999-", 2, "past the end");
-    house.ends("capsule get /in/none", 3, "does not exist");
-    house.ends("capsule put a.bin b.bin /in", 2, "end the path with a slash");
-    house.ends("capsule put a.bin ./a.bin /in/", 2, "two files");
-    assert_eq!(house.user.run_unheard(&["capsule", "get", "/in/a.bin"]).code, 0);
+    assert_eq!(house.bytes("file get /in/a.bin --range 5-9"), bytes[5..10]);
+    assert_eq!(house.bytes("file get /in/a.bin --range -3"), bytes[bytes.len() - 3..]);
+    house.ends("file get /in/a.bin --range 9-5", 2, "expected a range like");
+    house.ends("file get /in/a.bin --range 9999999-", 2, "past the end");
+    house.ends("file get /in/none", 3, "does not exist");
+    house.ends("file put a.bin b.bin /in", 2, "end the path with a slash");
+    house.ends("file put a.bin ./a.bin /in/", 2, "two files");
+    assert_eq!(house.user.run_unheard(&["file", "get", "/in/a.bin"]).code, 0);
 }
 
 #[test]
@@ -35,8 +35,8 @@ fn media_type_is_sniffed_if_not_given() {
         ("a.cr2", b"II*\0\x10\0\0\0CR", "", "image/x-canon-cr2"),
     ] {
         fs::write(house.user.path(name), bytes).unwrap();
-        house.says(format!("capsule put {name} / {options}").trim_end());
-        let capsule = &house.json(&format!("capsule stat /{name}"))["capsule"];
+        house.says(format!("file put {name} / {options}").trim_end());
+        let capsule = &house.json(&format!("file stat /{name}"))["capsule"];
         assert_eq!(capsule["content_type"], wanted, "{name}");
     }
 }
@@ -50,9 +50,9 @@ fn put_and_get_work_over_tls_with_a_token() {
     let bytes = house.random("a", 2 << 20);
     house.says("token new far --role writer --prefix /in --out token");
     let far = format!("--token-file token --url {}", house.url.replace("http:", "https:"));
-    house.says(&format!("{far} capsule put a /in/"));
-    assert!(house.bytes(&format!("{far} capsule get /in/a")) == bytes);
-    house.ends(&format!("{far} capsule put a /out/"), 4, "sys/put");
+    house.says(&format!("{far} file put a /in/"));
+    assert!(house.bytes(&format!("{far} file get /in/a")) == bytes);
+    house.ends(&format!("{far} file put a /out/"), 4, "sys/put");
 }
 
 #[test]
@@ -62,23 +62,23 @@ fn a_folder_is_put_copied_moved_fetched_and_removed() {
     files.iter().for_each(|(name, text)| house.user.write(&format!("tree/{name}"), text));
     fs::create_dir(house.user.path("tree/empty")).unwrap();
     symlink("zero", house.user.path("tree/link")).unwrap();
-    house.ends("capsule put tree /", 0, "skipped tree/link");
-    house.says("capsule cp /tree /tree2");
-    house.says("capsule mv /tree/ /t/");
+    house.ends("file put tree /", 0, "skipped tree/link");
+    house.says("file cp /tree /tree2");
+    house.says("file mv /tree/ /t/");
     assert_eq!(house.paths("/t"), ["/t/a/b", "/t/empty/", "/t/zero", "/t/é +%?#"]);
-    house.ends("capsule list /t --limit 1", 0, "there are more");
-    house.says("capsule get /t out");
+    house.ends("file list /t --limit 1", 0, "there are more");
+    house.says("file get /t out");
     for (name, text) in files {
         assert_eq!(house.read(&format!("out/{name}")), text.as_bytes());
     }
     assert!(house.user.path("out/empty").is_dir());
 
     house.put("/t/a/a/b", "3");
-    house.ends("capsule mv /t/a/ /t/", 2, "would be replaced");
-    house.ends("capsule rm /t", 2, "--recursive");
-    house.ends("capsule rm /t -r", 2, "--yes");
-    house.ends("capsule rm /t -r --dry-run", 0, "would remove 5");
-    house.ends("capsule rm /t -r --yes", 0, "removed 5");
+    house.ends("file mv /t/a/ /t/", 2, "would be replaced");
+    house.ends("file rm /t", 2, "--recursive");
+    house.ends("file rm /t -r", 2, "--yes");
+    house.ends("file rm /t -r --dry-run", 0, "would remove 5");
+    house.ends("file rm /t -r --yes", 0, "removed 5");
     assert_eq!(house.paths("/").len(), 4, "/tree2 stays");
 }
 
@@ -88,12 +88,12 @@ fn get_does_not_count_markers_of_non_empty_folders() {
     for folder in ["tree/empty", "tree/full"] {
         fs::create_dir_all(house.user.path(folder)).unwrap();
     }
-    house.says("capsule put tree /");
+    house.says("file put tree /");
     house.put("/tree/full/a", "a");
     assert_eq!(house.paths("/tree"), ["/tree/empty/", "/tree/full/", "/tree/full/a"]);
     for (folder, out, count) in [("/tree/full", "a", 1), ("/tree/empty", "b", 0), ("/tree", "c", 2)]
     {
-        assert_eq!(house.json(&format!("capsule get {folder} {out}"))["capsules"], count);
+        assert_eq!(house.json(&format!("file get {folder} {out}"))["capsules"], count);
     }
     assert_eq!([house.read("a/a"), house.read("c/full/a")], [b"a", b"a"]);
     assert!(house.user.path("b").is_dir() && house.user.path("c/empty").is_dir());
@@ -105,7 +105,7 @@ fn declared_size_over_the_limit_is_rejected_up_front() {
     let folder = house.user.path("disks");
     fs::create_dir(&folder).unwrap();
     fs::File::create(folder.join("large.img")).unwrap().set_len(1_100 << 30).unwrap();
-    house.ends("capsule put disks/large.img /images/", 2, "larger than 1 TiB");
+    house.ends("file put disks/large.img /images/", 2, "larger than 1 TiB");
     house.ends("ingest disks --contents", 1, "larger than 1 TiB");
     assert!(!house.user.path("data/capsules/chunks").exists());
 }
@@ -117,7 +117,7 @@ fn a_forgotten_slash_does_not_create_a_file_named_like_a_folder() {
     house.put("/docs/old.pdf", "old");
     house.put("/inbox/a.pdf", "a");
     for command in ["mv /inbox/a.pdf", "cp /inbox/a.pdf", "put a.pdf"] {
-        house.ends(&format!("capsule {command} /docs"), 2, "end the path with a slash");
+        house.ends(&format!("file {command} /docs"), 2, "end the path with a slash");
     }
     assert_eq!(house.paths("/"), ["/docs/old.pdf", "/inbox/a.pdf"]);
 }
@@ -130,13 +130,13 @@ fn move_validates_all_targets_first_and_does_not_overwrite_by_default() {
     }
     house.says("kv put /note text");
     for paths in ["/phone /photos", "/phone/1.jpg /photos/", "/phone/2.jpg /photos/1.jpg"] {
-        house.ends(&format!("capsule mv {paths}"), 5, "/photos/1.jpg: would be replaced");
+        house.ends(&format!("file mv {paths}"), 5, "/photos/1.jpg: would be replaced");
     }
-    house.ends("capsule mv /phone/2.jpg /note", 5, "/note");
+    house.ends("file mv /phone/2.jpg /note", 5, "/note");
     assert_eq!(house.paths("/"), ["/phone/1.jpg", "/phone/2.jpg", "/photos/1.jpg"]);
-    assert_eq!(house.says("capsule get /photos/1.jpg") + &house.says("kv get /note"), "oldtext");
-    house.says("capsule mv /phone /photos --replace");
-    assert_eq!(house.says("capsule get /photos/1.jpg"), "new");
+    assert_eq!(house.says("file get /photos/1.jpg") + &house.says("kv get /note"), "oldtext");
+    house.says("file mv /phone /photos --replace");
+    assert_eq!(house.says("file get /photos/1.jpg"), "new");
 }
 
 #[test]
@@ -148,11 +148,11 @@ fn getting_a_folder_reports_paths_that_cannot_be_written_locally() {
     fs::create_dir(house.user.path("out")).unwrap();
     symlink("../outside", house.user.path("out/link")).unwrap();
     symlink("../outside/c", house.user.path("out/last")).unwrap();
-    house.ends("capsule get /f out", 5, "3 of 5 files");
+    house.ends("file get /f out --yes", 5, "3 of 5 files");
     assert_eq!(house.read("out/a/b"), b"/f/a/b");
     assert_eq!(house.read("outside/c"), b"mine");
     for path in paths {
-        assert_eq!(house.says(&format!("capsule get {path}")), path);
+        assert_eq!(house.says(&format!("file get {path}")), path);
     }
 }
 
@@ -162,8 +162,8 @@ fn corruption_mid_download_is_reported_and_keeps_the_local_file() {
     house.user.write("plain.yaml", "encryption: none");
     house.says("policy set / plain.yaml");
     let bytes = house.random("a", 10 << 20);
-    house.says("capsule put a /a");
-    house.says("capsule verify");
+    house.says("file put a /a");
+    house.says("file verify");
     let middle = &bytes[5 << 20..][..8];
     let mut chunks = WalkDir::new(house.user.path("data/capsules")).into_iter().flatten();
     let has_middle = |stored: Vec<u8>| stored.windows(8).any(|window| window == middle);
@@ -171,14 +171,14 @@ fn corruption_mid_download_is_reported_and_keeps_the_local_file() {
     fs::write(chunk.unwrap().path(), "rot").unwrap();
 
     house.user.write("out/a", "old");
-    house.ends("capsule get /a out", 10, "damaged");
+    house.ends("file get /a out --yes", 10, "damaged");
     assert_eq!(house.read("out/a"), b"old");
     assert_eq!(fs::read_dir(house.user.path("out")).unwrap().count(), 1);
-    house.ends("capsule get /a", 10, "damaged");
-    house.ends("capsule verify", 1, "/a: ");
-    house.ends("capsule status", 0, "1 capsule damaged");
-    house.says("capsule rm /a --for-good");
-    house.ends("capsule gc", 0, "MiB in");
+    house.ends("file get /a", 10, "damaged");
+    house.ends("file verify", 1, "/a: ");
+    house.ends("file status", 0, "1 capsule damaged");
+    house.says("file rm /a --for-good");
+    house.ends("file gc", 0, "MiB in");
 }
 
 #[test]
@@ -209,12 +209,12 @@ fn warns_about_missing_raw_flag_and_misspelt_prefix() {
     let module = wat::parse_str(althing_transforms::identity::V0).unwrap();
     fs::write(house.user.path("same.wasm"), module).unwrap();
     for (line, note) in [
-        ("capsule put a.txt /notes/a.txt", None),
-        ("capsule get /notes copy", None),
+        ("file put a.txt /notes/a.txt", None),
+        ("file get /notes copy", None),
         ("policy set /nots p.yaml", Some("there are no files below /nots/")),
         ("policy set /notes p.yaml", None),
-        ("capsule get /notes copy", Some("--raw")),
-        ("capsule get /notes copy --raw", None),
+        ("file get /notes copy", Some("--raw")),
+        ("file get /notes copy --raw", None),
     ] {
         let ran = althing_harness::Ran::from(house.command(line).output().unwrap());
         let is_told = note.map_or(ran.err.is_empty(), |note| ran.err.contains(note));

@@ -45,12 +45,36 @@ fn folder_leaves_its_transforms_only_on_request() {
 }
 
 #[test]
+fn a_subfolder_inherits_the_fields_that_it_does_not_name() {
+    let house = with_policy();
+    house.put("/t/2026/deep/b", "def");
+    house.user.write("trash.yaml", "trash: 90d\n");
+    house.user.write("plain.yaml", "compression: none\n");
+    house.user.write("bare.yaml", "transform: []\n");
+    let read = || house.says("file get /t/2026/deep/b");
+    house.says("policy set /t/2026/deep plain.yaml");
+    house.says("policy set /t rules/p.yaml");
+    assert_eq!(read(), "DEF");
+    house.says("policy set /t/2026 trash.yaml");
+    house.says("policy set /t plain.yaml");
+    assert_eq!(read(), "DEF");
+    assert!(house.says("policy get /t/2026/deep/b").contains("90d"));
+
+    house.says("policy set /t/2026 bare.yaml");
+    assert_eq!((read(), house.says("file get /t/a")), ("def".into(), "ABC".into()));
+    house.says("policy set /t/2026 trash.yaml --replace");
+    assert_eq!(read(), "DEF");
+    house.says("policy rm /t");
+    assert_eq!(read(), "def");
+}
+
+#[test]
 fn picture_is_resized_via_both_cli_and_http() {
     let house = House::new();
     house.take("target/transforms/resize.wasm", "resize.wasm");
     image::RgbImage::new(1200, 1440).save(house.user.path("a.png")).unwrap();
-    house.says("capsule put resize.wasm wasm-registry/");
-    house.says("capsule put a.png /photos/");
+    house.says("file put resize.wasm wasm-registry/");
+    house.says("file put a.png /photos/");
     house.says("key new release");
     house.says("trust add release");
     let signed = house.json("sign resize.wasm --key release");
@@ -60,15 +84,15 @@ fn picture_is_resized_via_both_cli_and_http() {
     house.user.write("p.yaml", &tight);
     house.ends("policy test /photos p.yaml", 1, "max_memory_pages");
     house.ends("policy set /photos p.yaml", 0, "a read of /photos/a.png fails now");
-    house.ends("capsule get /photos/a.png small.png", 8, "both max_memory_pages and fuel_limit");
+    house.ends("file get /photos/a.png small.png", 8, "both max_memory_pages and fuel_limit");
 
     house
         .user
         .write("p.yaml", &tight.replace(": 16", ": 4096").replace(": 10000000", ": 50000000000"));
     house.says("policy set /photos p.yaml");
-    let small = house.bytes("capsule get /photos/a.png");
+    let small = house.bytes("file get /photos/a.png");
     assert_eq!(small[20..24], 1080_u32.to_be_bytes(), "the height in the header of a PNG");
-    assert!(house.bytes("capsule get /photos/a.png --raw") == house.read("a.png"));
+    assert!(house.bytes("file get /photos/a.png --raw") == house.read("a.png"));
     let token = String::from_utf8(house.read("data/callers/local.token")).unwrap();
     let url = format!("{}/v1/capsules/photos/a.png", house.url);
     let curl = Command::new("curl").args(["-sf", "--oauth2-bearer", token.trim(), &url]).output();
@@ -88,9 +112,9 @@ fn check_chain(house: &House, tight: &str, small: &[u8]) {
     house.user.write("p.yaml", &chain);
     house.says("policy set /photos/* p.yaml");
     house.says("transform a.png --image gzip.wasm --out a.gz");
-    house.says("capsule put a.gz /photos/b.png");
-    assert!(house.bytes("capsule get /photos/b.png --raw") == house.read("a.png"));
-    house.says("capsule get /photos/b.png b.gz");
+    house.says("file put a.gz /photos/b.png");
+    assert!(house.bytes("file get /photos/b.png --raw") == house.read("a.png"));
+    house.says("file get /photos/b.png b.gz");
     assert!(house.bytes("transform b.gz --image gunzip.wasm") == small);
 }
 
@@ -98,7 +122,7 @@ fn check_chain(house: &House, tight: &str, small: &[u8]) {
 fn policy_works_after_its_image_file_is_deleted() {
     let house = with_policy();
     house.ends("policy test /t rules/p.yaml", 0, "+   - name: \"loud\"");
-    assert_eq!(house.says("capsule get /t/a"), "abc");
+    assert_eq!(house.says("file get /t/a"), "abc");
     house.says("policy set /t rules/p.yaml");
     let pinned = house.says("policy get /t/a");
     fs::write(house.user.path("rules/pinned.yaml"), from_windows(&pinned)).unwrap();
@@ -109,30 +133,30 @@ fn policy_works_after_its_image_file_is_deleted() {
     house.ends("policy set /t rules/p.yaml", 3, "rules/loud.wasm");
     house.says("policy set t/ rules/pinned.yaml");
     assert_eq!(house.says("policy get /t"), pinned);
-    house.says("capsule gc");
+    house.says("file gc");
     house.put("/t/b", "def");
-    assert_eq!(house.says("capsule get /t/b"), "DEF");
+    assert_eq!(house.says("file get /t/b"), "DEF");
 
     house.user.write("typo.yaml", "transfrom: []");
     house.ends("policy set /t typo.yaml", 2, "transfrom");
     house.says("policy rm /t");
-    assert_eq!(house.says("capsule get /t/a"), "abc");
+    assert_eq!(house.says("file get /t/a"), "abc");
 }
 
 #[test]
 fn policy_works_after_its_image_capsule_is_deleted() {
     let house = with_policy();
-    house.says("capsule put rules/loud.wasm /m");
-    let stat = house.json("capsule stat /m");
+    house.says("file put rules/loud.wasm /m");
+    let stat = house.json("file stat /m");
     let image = format!("capsule://{}", stat["capsule"]["id"].as_str().unwrap());
     house.user.write("p.yaml", &(policy(&image) + "    trigger: on-write"));
     house.says("policy set /t p.yaml");
     house.put("/m", "no module");
     house.ends("policy set /u p.yaml", 3, "does not exist");
     house.user.write("b", "def");
-    house.says("capsule put b /t/b");
-    house.says("capsule put b /t/c --raw");
-    let read = ["a", "b", "c"].map(|name| house.says(&format!("capsule get /t/{name}")));
+    house.says("file put b /t/b");
+    house.says("file put b /t/c --raw");
+    let read = ["a", "b", "c"].map(|name| house.says(&format!("file get /t/{name}")));
     assert_eq!(read, ["abc", "DEF", "def"]);
 }
 
@@ -151,9 +175,9 @@ fn signature_is_accepted_only_while_its_publisher_is_trusted() {
     house.ends("policy set /t p.yaml", 4, "does not trust");
     house.says(&format!("trust add {} --name Ann", ann.trim()));
     house.says("policy set /t p.yaml");
-    assert_eq!(house.says("capsule get /t/a"), "ABC");
+    assert_eq!(house.says("file get /t/a"), "ABC");
     house.says("trust remove Ann");
-    house.ends("capsule get /t/a", 4, "althing trust add");
+    house.ends("file get /t/a", 4, "althing trust add");
 }
 
 #[test]
@@ -164,22 +188,22 @@ fn user_key_can_sign_writes_under_an_exclusive_grant() {
     house.says("grant desk sys/get");
     house.user.write("in/b", "def");
     house.user.write("in/c", "ghi");
-    house.ends("capsule put in /t", 4, "sys/put");
-    house.says("--key desk capsule put in /t");
-    house.ends("--key desk capsule put in /u", 4, "sys/put");
-    house.says("--key desk capsule mv /t/b /t/d");
-    house.says("--key desk capsule rm /t/a");
+    house.ends("file put in /t", 4, "sys/put");
+    house.says("--key desk file put in /t");
+    house.ends("--key desk file put in /u", 4, "sys/put");
+    house.says("--key desk file mv /t/b /t/d");
+    house.says("--key desk file rm /t/a");
     assert_eq!(house.paths("/"), ["/t/c", "/t/d"]);
 
     house.ends("--key desk policy set /t rules/p.yaml", 4, "/.althing");
     house.says("grant desk sys/put|delete --prefix /.althing");
     house.says("--key desk policy set /t rules/p.yaml");
-    assert!(house.json("--key desk keys rotate")["index"].is_u64());
-    assert_eq!(house.says("capsule get /t/d"), "DEF");
+    assert!(house.json("--key desk realm-keys rotate")["index"].is_u64());
+    assert_eq!(house.says("file get /t/d"), "DEF");
 }
 
 #[test]
-fn args_for_a_module_without_configure_get_a_note_and_are_not_stored() {
+fn args_for_a_module_without_configure_get_a_note() {
     let house = House::new();
     house.put("/t/a", "abc");
     let module = wat::parse_str(althing_transforms::identity::V0).unwrap();
@@ -191,7 +215,7 @@ fn args_for_a_module_without_configure_get_a_note_and_are_not_stored() {
     {
         house.ends(line, 0, "no export `configure`");
     }
-    assert_eq!(house.says("capsule get /t/a"), "abc");
+    assert_eq!(house.says("file get /t/a"), "abc");
     let stored = house.says("policy get /t");
-    assert!(!stored.contains("width") && !stored.contains("OnRead"), "{stored}");
+    assert!(stored.contains("on-read"), "{stored}");
 }

@@ -51,7 +51,7 @@ fn folder_scoped_token_can_remove_its_folder() {
     for (name, prefix) in [("a", "/kid/"), ("b", "/kid/*")] {
         house.put("/kid/drawing", "x");
         house.says(&format!("token new {name} --role household --prefix {prefix} --out {name}"));
-        house.says(&format!("--token-file {name} capsule rm -r /kid --yes"));
+        house.says(&format!("--token-file {name} file rm -r /kid --yes"));
         house.ends(&format!("--token-file {name} kv put /kids 1"), 4, "sys/put");
     }
 }
@@ -101,9 +101,9 @@ fn policy_with_trailing_star_covers_the_folder_and_literal_star_is_removable() {
     assert!(names_a_star(&house));
     house.says("policy rm /letters/*");
     assert!(!names_a_star(&house));
-    assert_eq!(house.says("capsule get /letters/one"), "ABC");
+    assert_eq!(house.says("file get /letters/one"), "ABC");
     house.says("policy rm /letters/*");
-    assert_eq!(house.says("capsule get /letters/one"), "abc");
+    assert_eq!(house.says("file get /letters/one"), "abc");
 }
 
 #[test]
@@ -116,8 +116,8 @@ fn grant_help_examples_let_the_desktop_write_and_the_owner_read() {
         house.says(&example.replace('\'', ""));
     }
     fs::write(house.user.path("photo"), "bytes").unwrap();
-    house.says("--key desktop capsule put photo /processed_photos/");
-    assert_eq!(house.says("capsule get /processed_photos/photo"), "bytes");
+    house.says("--key desktop file put photo /processed_photos/");
+    assert_eq!(house.says("file get /processed_photos/photo"), "bytes");
     house.ends("kv put /processed_photos/a 1", 4, "reserves");
 
     house.ends(
@@ -125,7 +125,7 @@ fn grant_help_examples_let_the_desktop_write_and_the_owner_read() {
         0,
         "reads and sys/seal are reserved",
     );
-    house.ends("--key desktop capsule put photo /all/", 4, "a grant for sys/seal");
+    house.ends("--key desktop file put photo /all/", 4, "a grant for sys/seal");
     house.says("grant local sys/seal --prefix /all");
-    house.says("--key desktop capsule put photo /all/");
+    house.says("--key desktop file put photo /all/");
 }

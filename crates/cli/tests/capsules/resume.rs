@@ -60,7 +60,7 @@ impl Relay {
 
     /// Puts `source`, with the file `a` on stdin. Calls `meanwhile` during the stall, and then cuts the connection.
     fn put(&self, house: &House, source: &str, meanwhile: impl FnOnce(&mut Child)) -> Ran {
-        let mut put = house.command(&format!("--url {} capsule put {source} /a", self.url));
+        let mut put = house.command(&format!("--url {} file put {source} /a", self.url));
         let mut put = put.stdin(File::open(house.user.path("a")).unwrap()).spawn().unwrap();
         let Stalled { client, upload } = self.stalled.recv_timeout(PATIENCE).unwrap();
         // Wait for the node to drain its socket buffer. Otherwise the client would legitimately resend the unread data.
@@ -76,7 +76,7 @@ impl Relay {
     }
 
     fn check_resumed(&self, house: &House, bytes: &[u8]) {
-        assert!(house.bytes("capsule get /a") == bytes);
+        assert!(house.bytes("file get /a") == bytes);
         let passed = self.passed.load(Ordering::SeqCst);
         assert!(passed < FILE_BYTES + STALL_BYTES, "{passed} bytes were sent");
     }
@@ -124,8 +124,8 @@ fn rerunning_a_killed_put_resumes_it() {
     let bytes = house.random("a", FILE_BYTES);
     let relay = Relay::before(&house);
     relay.put(&house, "a", |put| put.kill().unwrap());
-    house.ends("capsule get /a", 3, "does not exist");
-    house.says(&format!("--url {} capsule put a /a", relay.url));
+    house.ends("file get /a", 3, "does not exist");
+    house.says(&format!("--url {} file put a /a", relay.url));
     relay.check_resumed(&house, &bytes);
 }
 
@@ -140,7 +140,7 @@ fn put_fails_if_the_file_changes_and_a_rerun_starts_over() {
         file.set_modified(modified).unwrap();
     });
     assert!(ran.code == 5 && ran.err.contains("changed during the put"), "{ran:?}");
-    house.ends("capsule get /a", 3, "does not exist");
-    house.says("capsule put a /a");
-    assert!(house.bytes("capsule get /a") == house.read("a"));
+    house.ends("file get /a", 3, "does not exist");
+    house.says("file put a /a");
+    assert!(house.bytes("file get /a") == house.read("a"));
 }

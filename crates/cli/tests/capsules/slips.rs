@@ -7,9 +7,9 @@ fn backup_does_not_take_a_verb_as_a_file_name() {
     let house = House::new();
     house.ends("backup list", 2, "althing backup PLACE --list");
     assert!(!house.user.path("list").exists());
-    house.says("backup ./list");
+    house.says("backup ./list --unencrypted");
     assert!(house.user.path("list").exists());
-    house.ends("backup ./list/", 3, "a part of the path is a file");
+    house.ends("backup ./list/ --unencrypted", 3, "a part of the path is a file");
 }
 
 #[test]
@@ -22,7 +22,7 @@ fn warns_about_likely_mistakes_in_a_grant() {
     house.ends("grant phone sys/put|del", 0, "did you mean sys/delete?");
     house.ends("grant phone sys/Put --prefix /y --exclusive", 2, "would protect nothing");
     house.ends("kv list /notes/*", 0, "not a wildcard");
-    house.ends("capsule list /notes/*", 0, "not a wildcard");
+    house.ends("file list /notes/*", 0, "not a wildcard");
     house.ends("grant phone node/event_publish", 0, "did you mean node/events_publish?");
     house.says("token new phone --out phone.token");
     house.ends(
@@ -52,13 +52,13 @@ fn warns_about_a_token_that_grants_no_access() {
 fn denied_listing_reports_the_missing_grant() {
     let house = House::new();
     house.says("token new guest --grant sys/get --prefix /photos --out guest.token");
-    house.ends("--token-file guest.token capsule get /photos out", 3, "sys/list");
+    house.ends("--token-file guest.token file get /photos out", 3, "sys/list");
 }
 
 #[test]
 fn empty_listing_reports_the_searched_path() {
     let house = House::new();
-    house.ends("capsule ls /bakup", 0, "no files in /bakup");
+    house.ends("file ls /bakup", 0, "no files in /bakup");
     house.ends("leases list", 0, "no leases begin with \"list\"");
 }
 
@@ -89,13 +89,13 @@ fn advice_for_a_missing_file_does_not_mislead() {
     assert!(refused.err.contains("local.toml and start the node again"), "{refused:?}");
     std::fs::remove_file(user.path("data/callers/local.toml")).unwrap();
     let _node = user.up();
-    assert_eq!(user.says(&["capsule", "get", "/photo"]), "bytes");
+    assert_eq!(user.says(&["file", "get", "/photo"]), "bytes");
 }
 
 #[test]
 fn a_restore_warns_that_revoked_tokens_work_again() {
     let house = House::new();
-    house.says("backup usb/");
+    house.says("backup usb/ --unencrypted");
     let new = User::new();
     for command in ["status", "doctor"] {
         assert!(new.fails(&[command]).2.contains("althing restore"), "{command}");
@@ -109,7 +109,7 @@ fn guest_gets_hints_for_missing_url_and_folder() {
     let house = House::new();
     house.says("token new guest --role reader --prefix /photos --out guest.token");
     let (guest, token) = (User::new(), house.user.path("guest.token"));
-    let list = ["--token-file", token.to_str().unwrap(), "capsule", "list"];
+    let list = ["--token-file", token.to_str().unwrap(), "file", "list"];
     assert!(guest.fails(&list).2.contains("names no address"));
     let ran = guest.run(&[&list[..], &["--url", &house.url]].concat());
     assert!(ran.code == 4 && ran.err.contains("file list /FOLDER"), "{ran:?}");
@@ -137,6 +137,7 @@ fn making_a_photo_private_reports_what_remains_visible() {
         "/archive/b.jpg comes back",
     );
     house.ends("--token-file ann.token file mv /photos/b.jpg /home/Ann/", 0, "outside the private");
+    house.ends("--token-file ann.token file put in/b.jpg /home/anna/", 0, "others can see it");
 }
 
 #[test]

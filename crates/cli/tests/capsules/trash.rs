@@ -5,31 +5,30 @@ use crate::zfs::with_datasets;
 use althing_harness::{House, User, until};
 
 fn trashed(house: &House, flags: &str) -> Vec<String> {
-    let page = house.json(format!("capsule list --deleted {flags}").trim_end());
+    let page = house.json(format!("file list --deleted {flags}").trim_end());
     let versions = page["versions"].as_array().unwrap().iter();
     versions.map(|version| version["path"].as_str().unwrap().to_owned()).collect()
 }
 
 fn freed_chunks(house: &House) -> u64 {
-    house.json("capsule gc")["members"][0]["answer"]["freed_chunks"].as_u64().unwrap()
+    house.json("file gc")["members"][0]["answer"]["freed_chunks"].as_u64().unwrap()
 }
 
 #[test]
-fn multi_transaction_undelete_works_at_semantics_1() {
+fn an_undelete_may_take_several_transactions() {
     let user = User::new();
-    user.says(&["init", "--semantics", "1"]);
     (0..150).for_each(|n| user.write(&format!("f/{n}"), &n.to_string()));
     let house = House::of(user, &[]);
-    house.says("capsule put f /");
+    house.says("file put f /");
     house.put("/f-beside", "stays deleted");
-    house.ends("capsule rm /f-beside", 0, "althing file undelete /f-beside");
+    house.ends("file rm /f-beside", 0, "althing file undelete /f-beside");
     for signer in ["", " --key founder"] {
         house.says("kv del /f/ --prefix --yes");
         assert_eq!(freed_chunks(&house), 0);
-        house.ends("capsule status", 0, "151 versions");
-        house.ends(&format!("capsule undelete /f{signer}"), 0, "brought back 150 files");
+        house.ends("file status", 0, "151 versions");
+        house.ends(&format!("file undelete /f{signer}"), 0, "brought back 150 files");
         assert_eq!(trashed(&house, ""), ["/f-beside"]);
-        assert_eq!(house.says("capsule get /f/149"), "149");
+        assert_eq!(house.says("file get /f/149"), "149");
     }
 }
 
@@ -39,8 +38,8 @@ fn status_counts_an_undeleted_file_immediately() {
     house.put("/a", "one");
     // Repeat, because a background catalogue update could mask the bug in a single round.
     for _ in 0..3 {
-        house.says("capsule rm /a");
-        house.says("capsule undelete /a");
+        house.says("file rm /a");
+        house.says("file undelete /a");
         house.ends("status", 0, "the files have no backup");
     }
 }
@@ -49,15 +48,15 @@ fn status_counts_an_undeleted_file_immediately() {
 fn undoing_an_overwrite_is_opt_in_and_reversible() {
     let house = House::new();
     ["one", "two", "two", ""].iter().for_each(|text| house.put("/a", text));
-    assert_eq!(house.json("capsule versions /a")["versions"].as_array().unwrap().len(), 2);
-    house.ends("capsule undelete /a", 5, "--replace");
-    house.ends("capsule undelete /b", 3, "restore --path");
+    assert_eq!(house.json("file versions /a")["versions"].as_array().unwrap().len(), 2);
+    house.ends("file undelete /a", 5, "--replace");
+    house.ends("file undelete /b", 3, "restore --path");
     for (flags, text) in [("", "two"), ("", ""), (" --since 1h", "one")] {
-        house.says(&format!("capsule undelete /a --replace{flags}"));
-        assert_eq!(house.says("capsule get /a"), text);
+        house.says(&format!("file undelete /a --replace{flags}"));
+        assert_eq!(house.says("file get /a"), text);
     }
-    house.ends("capsule undelete /a --replace --since 1h", 3, "nothing here to bring back");
-    assert_eq!(house.json("capsule versions /a")["versions"].as_array().unwrap().len(), 2);
+    house.ends("file undelete /a --replace --since 1h", 3, "nothing here to bring back");
+    assert_eq!(house.json("file versions /a")["versions"].as_array().unwrap().len(), 2);
 }
 
 #[test]
@@ -68,14 +67,14 @@ fn undelete_restores_the_entry_and_its_sidecars() {
     let id = house.json("entry show /r/a")["id"].clone();
     house.put("/other", "other");
     for line in [
-        "capsule rm /r/a",
+        "file rm /r/a",
         "kv del /r/a",
         "kv del /r/ --prefix --yes",
-        "capsule mv /other /r/a --replace",
+        "file mv /other /r/a --replace",
     ] {
         house.says(line);
         assert_eq!(freed_chunks(&house), 0, "{line}");
-        house.ends("capsule undelete /r --replace", 0, "1 file");
+        house.ends("file undelete /r --replace", 0, "1 file");
         assert_eq!(house.says("sidecar get /r/a note"), "paid", "{line}");
         assert_eq!(house.json("entry show /r/a")["id"], id, "{line}");
     }
@@ -87,25 +86,25 @@ fn trash_enforces_original_grants_and_transforms_and_only_owners_purge() {
     house.take("target/transforms/uppercase.wasm", "loud.wasm");
     house.user.write("p.yaml", "transform: [{name: loud, image: 'file://loud.wasm'}]");
     house.says("policy set /open p.yaml");
-    house.says("token new bob --role writer --out bob");
+    house.says("token new bob --role writer --grant sys/log_read --out bob");
     house.says("grant local sys/* --prefix /private --exclusive");
     ["/open/a", "/open/will", "/private/diary"].iter().for_each(|path| house.put(path, "text"));
-    house.says("capsule mv /open/will /private/");
-    house.says("capsule rm /private/diary");
-    house.ends("capsule rm /open/a --for-good --token-file bob", 4, "only an owner");
-    house.says("capsule rm /open/a --token-file bob");
-    house.ends("capsule empty-trash --yes --token-file bob", 4, "only an owner");
+    house.says("file mv /open/will /private/");
+    house.says("file rm /private/diary");
+    house.ends("file rm /open/a --for-good --token-file bob", 4, "only an owner");
+    house.says("file rm /open/a --token-file bob");
+    house.ends("file empty-trash --yes --token-file bob", 4, "only an owner");
     assert_eq!(trashed(&house, "--token-file bob"), ["/open/a"]);
 
     let keys = house.json("kv list /.althing/nodes/trash/ --token-file bob");
     let key = keys["items"][0]["key"].as_str().unwrap();
     assert!(!house.bytes(&format!("kv get {key}")).windows(5).any(|bytes| bytes == b"diary"));
-    house.ends(&format!("capsule get {key} --token-file bob"), 3, "plain bytes");
+    house.ends(&format!("file get {key} --token-file bob"), 3, "plain bytes");
     house.ends(&format!("kv del {key} --token-file bob"), 4, "reserves");
-    house.ends("capsule undelete / --token-file bob", 0, "1 file");
-    assert_eq!(house.says("capsule get /open/a --token-file bob"), "TEXT");
-    house.ends("capsule empty-trash", 2, "--yes");
-    house.ends("capsule rm /private/diary --for-good", 0, "destroyed 1 version");
+    house.ends("file undelete / --token-file bob", 0, "1 file");
+    assert_eq!(house.says("file get /open/a --token-file bob"), "TEXT");
+    house.ends("file empty-trash", 2, "--yes");
+    house.ends("file rm /private/diary --for-good", 0, "destroyed 1 version");
     assert!(trashed(&house, "").is_empty());
 }
 
@@ -116,7 +115,7 @@ fn trash_retention_applies_to_later_deletions_and_is_backward_compatible() {
         house.user.write("p.yaml", &format!("trash: {time}"));
         house.says("policy set /p p.yaml");
         house.put(&format!("/p/{time}"), time);
-        house.says(&format!("capsule rm /p/{time}"))
+        house.says(&format!("file rm /p/{time}"))
     };
     delete_under("1d");
     assert!(delete_under("off").contains("turns the trash off"));
@@ -140,21 +139,21 @@ fn snapshot_preserves_files_independently_of_the_trash() {
     house.says("policy set /p p.yaml");
     let paths = ["/p/deleted", "/p/moved", "/p/replaced"];
     paths.iter().for_each(|path| house.put(path, path));
-    house.ends("capsule snapshot take /typo monday", 3, "has no files");
-    house.says("capsule snapshot take /p monday");
-    house.ends("capsule snapshot take /p/ monday", 5, "exists");
-    house.says("capsule rm /p/deleted");
-    house.says("capsule mv /p/moved /elsewhere");
+    house.ends("file snapshot take /typo monday", 3, "has no files");
+    house.says("file snapshot take /p monday");
+    house.ends("file snapshot take /p/ monday", 5, "exists");
+    house.says("file rm /p/deleted");
+    house.says("file mv /p/moved /elsewhere");
     ["second", "third"].iter().for_each(|text| house.put("/p/replaced", text));
-    house.ends("capsule empty-trash --yes", 0, "snapshots keep 3 versions");
+    house.ends("file empty-trash --yes", 0, "snapshots keep 3 versions");
     assert_eq!(freed_chunks(&house), 1, "only the second version is in no snapshot");
     assert_eq!(trashed(&house, "/p --snapshot monday"), paths);
 
-    house.says("capsule undelete /p --snapshot monday --replace");
-    assert_eq!(paths.map(|path| house.says(&format!("capsule get {path}"))), paths);
-    house.says("capsule rm /p --recursive --yes");
+    house.says("file undelete /p --snapshot monday --replace");
+    assert_eq!(paths.map(|path| house.says(&format!("file get {path}"))), paths);
+    house.says("file rm /p --recursive --yes");
     assert_eq!(freed_chunks(&house), 1);
-    house.says("capsule snapshot rm /p monday --yes");
+    house.says("file snapshot rm /p monday --yes");
     assert_eq!(freed_chunks(&house), 2);
 }
 
@@ -162,9 +161,9 @@ fn snapshot_preserves_files_independently_of_the_trash() {
 fn a_destroyed_file_is_removed_from_snapshots_of_its_earlier_paths() {
     let house = House::new();
     house.put("/p/a", "secret");
-    house.says("capsule snapshot take /p monday");
-    house.says("capsule mv /p/a /hidden/");
-    house.says("capsule rm /hidden/a --for-good");
+    house.says("file snapshot take /p monday");
+    house.says("file mv /p/a /hidden/");
+    house.says("file rm /hidden/a --for-good");
     assert_eq!(freed_chunks(&house), 1);
 }
 
@@ -199,10 +198,10 @@ fn destroying_a_renamed_file_names_the_versions_that_remain() {
 fn a_schedule_removes_only_its_own_snapshots() {
     let house = House::new();
     house.put("/p/a", "a");
-    house.says("capsule snapshot take /p mine");
-    house.ends("capsule snapshot schedule /p --every 1s --keep 1001", 2, "keep");
-    house.says("capsule snapshot schedule /p --every 1s --keep 1");
-    let all = || house.json("capsule snapshot list")["snapshots"].as_array().unwrap().clone();
+    house.says("file snapshot take /p mine");
+    house.ends("file snapshot schedule /p --every 1s --keep 1001", 2, "keep");
+    house.says("file snapshot schedule /p --every 1s --keep 1");
+    let all = || house.json("file snapshot list")["snapshots"].as_array().unwrap().clone();
     let first = until("a snapshot", || all().get(1).cloned());
     let later = until("its removal", || Some(all()).filter(|all| !all.contains(&first)));
     assert!(later[0]["name"] == "mine" && later[1]["scheduled"] == true, "{later:?}");
@@ -220,7 +219,7 @@ fn adopt_lists_affected_grants_and_datasets_support_the_trash() {
         house.says(line);
         assert_eq!(freed_chunks(&house), 0);
         assert_eq!(trashed(&house, ""), ["/zfs/photos/a"]);
-        house.says("capsule undelete /zfs/photos");
+        house.says("file undelete /zfs/photos");
         assert_eq!(house.says("zfs get photos/a"), "photo");
     }
 }

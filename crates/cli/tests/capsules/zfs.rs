@@ -38,24 +38,24 @@ fn first_use_prompts_and_preserves_existing_programs_and_files() {
     );
 
     house.says("disable zfs");
-    house.says("remove zfs --yes");
+    house.says("program remove zfs --yes");
     deploy_sample(&house, "zfs", "zfs");
     house.put("/zfs/mine/a", "mine");
     house.ends("zfs list --yes", 5, "/zfs/mine/a");
-    house.says("capsule mv /zfs/ /old-zfs/");
+    house.says("file mv /zfs/ /old-zfs/");
     house.ends("zfs list --yes", 0, "no datasets");
     house.says("zfs adopt /old-zfs/mine");
     assert_eq!(house.says("zfs get mine/a"), "mine");
     // Files in a mount are counted even though they have no keys.
-    assert!(house.says("capsule status").contains("1 capsule"));
+    assert!(house.says("file status").contains("1 capsule"));
     deploy_sample(&house, "wc", "wc");
     house.says("grant program:wc sys/get --prefix /zfs");
     let count = ["call", "wc", "count", r#"{"path": "/zfs/mine/a"}"#, "--capsule", "/zfs/mine/a"];
     assert!(house.user.fails(&count).2.contains("lies in a mount"));
 
     house.says("disable zfs");
-    house.ends("capsule list /", 0, "/zfs/");
-    house.ends("capsule list /zfs", 5, "mount /zfs");
+    house.ends("file list /", 0, "/zfs/");
+    house.ends("file list /zfs", 5, "mount /zfs");
 }
 
 #[test]
@@ -70,23 +70,23 @@ fn files_of_datasets_and_snapshots_appear_in_the_main_tree() {
     let all = ["/a/1", "/zfs-old/1", "/zfs/p-2/f", "/zfs/p/d/1", "/zfs/p/d/2", "/zfs/p/e", "/zz/1"];
     assert_eq!(house.paths("/"), all);
     for pair in all.windows(2) {
-        let page = house.json(&format!("capsule list -r / --limit 1 --after {}", pair[0]));
+        let page = house.json(&format!("file list -r / --limit 1 --after {}", pair[0]));
         assert_eq!(page["capsules"][0]["path"], pair[1]);
     }
     assert_eq!(house.json("zfs list p")["folders"][0], "/zfs/p/d/");
 
     house.says("zfs move p/d/1 p-2/");
-    house.says("--key founder capsule cp /a/1 /zfs/p/e");
-    house.says("--key founder capsule mv /zfs/p/d/2 /zfs/p/g");
+    house.says("--key founder file cp /a/1 /zfs/p/e");
+    house.says("--key founder file mv /zfs/p/d/2 /zfs/p/g");
     assert_eq!(house.says("zfs diff p@one"), "- d/1\n- d/2\nM e\n+ g\n");
     let token = String::from_utf8(house.read("data/callers/local.token")).unwrap();
     let url = format!("{}/v1/capsules/zfs/p@one/e", house.url);
     let curl = Command::new("curl").args(["-sf", "--oauth2-bearer", token.trim(), &url]).output();
     assert_eq!(curl.unwrap().stdout, b"/zfs/p/e");
-    house.says("capsule cp /zfs/p@one/d/2 /a/2");
-    assert_eq!(house.says("capsule get /a/2"), "/zfs/p/d/2");
+    house.says("file cp /zfs/p@one/d/2 /a/2");
+    assert_eq!(house.says("file get /a/2"), "/zfs/p/d/2");
 
-    let revision = house.json("capsule stat /zfs/p/g")["capsule"]["revision"].as_u64().unwrap();
+    let revision = house.json("file stat /zfs/p/g")["capsule"]["revision"].as_u64().unwrap();
     let remove = |revision| {
         format!(
             r#"ops call action:capsule.remove.v1 {{"path":"/zfs/p/g","if_revision":{revision}}}"#
@@ -96,8 +96,8 @@ fn files_of_datasets_and_snapshots_appear_in_the_main_tree() {
     house.says(&remove(revision));
 
     house.ends("zfs remove p@one/e", 2, "in a snapshot, which never changes");
-    house.ends("capsule cp /a/1 /zfs/p@one/new", 2, "in a snapshot, which never changes");
-    house.ends("capsule cp /a/1 /zfs/loose", 2, "holds only folders");
+    house.ends("file cp /a/1 /zfs/p@one/new", 2, "in a snapshot, which never changes");
+    house.ends("file cp /a/1 /zfs/loose", 2, "holds only folders");
     house.ends("entry show /zfs/p/e", 2, "have no entries");
     house.says("zfs rollback p@one --yes");
     assert_eq!(house.paths("/zfs/p"), all[3..6]);
@@ -147,7 +147,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     const SIZE: u64 = 1 << 20;
     let house = with_datasets();
     let bytes = house.random("big", SIZE as usize);
-    house.says("capsule put big /p/");
+    house.says("file put big /p/");
     house.put("/p/taken", "old");
     house.put("/zfs/p/taken", "new");
     house.put("/p/tagged", "with a sidecar");
@@ -155,22 +155,22 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     house.ends("zfs adopt /p", 5, "sidecars");
     house.ends("zfs adopt /p", 5, "/zfs/p/taken exists");
     assert_eq!(house.paths("/p"), ["/p/tagged", "/p/taken"]);
-    house.says("capsule rm -r /p --yes");
+    house.says("file rm -r /p --yes");
     house.ends("zfs adopt /p", 0, "moved 0 files");
     assert_eq!(house.says("zfs get p/taken"), "new");
 
     house.says("zfs snapshot p@one");
     house.says("zfs remove -r p --yes");
-    house.says("capsule empty-trash --yes");
-    house.says("capsule gc");
+    house.says("file empty-trash --yes");
+    house.says("file gc");
     assert!((SIZE..2 * SIZE).contains(&stored_bytes(&house)));
     assert!(house.bytes("zfs get p@one/big") == bytes);
 
     house.ends("zfs rm -r p@one --yes", 2, "`althing zfs destroy` removes a snapshot");
     house.ends("zfs destroy p --yes", 8, "has the snapshot p@one");
     house.says("zfs destroy p --recursive --yes");
-    house.says("capsule empty-trash --yes");
-    house.says("capsule gc");
+    house.says("file empty-trash --yes");
+    house.says("file gc");
     assert!(stored_bytes(&house) < SIZE / 8);
 }
 
@@ -207,6 +207,21 @@ fn hostile(answer: Option<&str>) -> Vec<u8> {
 }
 
 #[test]
+fn the_node_refuses_a_mount_that_would_hide_files() {
+    let house = House::new();
+    house.put("/photos/1", "one");
+    for signer in ["", "--key founder"] {
+        house.ends(
+            &format!("{signer} kv put /.althing/mounts/photos odd"),
+            5,
+            "a mount would hide",
+        );
+    }
+    assert_eq!(house.paths("/"), ["/photos/1"]);
+    house.says("kv put /.althing/mounts/photo odd");
+}
+
+#[test]
 fn malicious_mount_does_not_affect_other_paths() {
     let house = House::new();
     house.put("/a/1", "one");
@@ -224,9 +239,9 @@ fn malicious_mount_does_not_affect_other_paths() {
     ] {
         fs::write(house.user.path("odd.wasm"), hostile(answer)).unwrap();
         house.says("deploy odd.wasm");
-        let ran = house.user.run(&["capsule", "list", "/odd"]);
+        let ran = house.user.run(&["file", "list", "/odd"]);
         assert!(ran.code != 0 && ran.err.contains(reason), "{ran:?}");
-        assert_eq!(house.json("capsule list /")["folders"], serde_json::json!(["/a/", "/odd/"]));
+        assert_eq!(house.json("file list /")["folders"], serde_json::json!(["/a/", "/odd/"]));
     }
 }
 

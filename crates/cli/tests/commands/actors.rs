@@ -141,11 +141,11 @@ fn actor_logs_are_shown_by_actor_and_by_program() {
     let _node = bank(&user);
     user.says(&["actor", "request", "bank/alice", "\"ohello\""]);
     user.says(&["actor", "request", "bank/bob", "\"ogood bye\""]);
-    let own = user.says(&["logs", "bank/alice"]);
+    let own = user.says(&["program", "logs", "bank/alice"]);
     assert!(own.contains("info") && own.ends_with("hello") && own.lines().count() == 1, "{own}");
-    let all = user.says(&["logs", "bank"]);
+    let all = user.says(&["program", "logs", "bank"]);
     assert!(all.contains("bank/alice: hello") && all.contains("bank/bob: good bye"), "{all}");
-    assert_eq!(user.fails(&["logs", "bank/nobody"]).0, 3);
+    assert_eq!(user.fails(&["program", "logs", "bank/nobody"]).0, 3);
 
     let last = user.json(&["status"])["index"].to_string();
     let shown = user.json(&["log", "show", &last]);
@@ -278,7 +278,7 @@ fn program_managers_need_no_separate_grant_for_actors() {
         let ran = user.run(&[&["--token-file", &token], args].concat());
         assert_eq!(ran.code, 0, "{args:?}: {ran:?}");
     }
-    let missing = user.run(&["--token-file", &token, "remove", "nothing", "--dry-run"]);
+    let missing = user.run(&["--token-file", &token, "program", "remove", "nothing", "--dry-run"]);
     assert_eq!(missing.code, 3, "{missing:?}");
 }
 
@@ -286,14 +286,14 @@ fn program_managers_need_no_separate_grant_for_actors() {
 fn a_program_with_actors_is_not_removed() {
     let user = User::new();
     let _node = bank(&user);
-    let dry = user.says(&["remove", "bank", "--dry-run"]);
+    let dry = user.says(&["program", "remove", "bank", "--dry-run"]);
     let first = "once it is disabled: althing disable bank";
     let then = "once its 2 actors are removed";
     assert!(dry.contains(first) && dry.contains(then), "{dry}");
     user.says(&["disable", "bank"]);
-    let dry = user.says(&["remove", "bank", "--dry-run"]);
+    let dry = user.says(&["program", "remove", "bank", "--dry-run"]);
     assert!(!dry.contains(first) && dry.contains(then), "{dry}");
-    let (code, kind, text) = user.fails(&["remove", "bank"]);
+    let (code, kind, text) = user.fails(&["program", "remove", "bank"]);
     assert_eq!((code, kind.as_str()), (5, "conflict"), "nobody was asked: {text}");
     assert!(text.contains("`althing actor list bank` lists them"), "{text}");
     assert_eq!(user.json(&["actor", "list", "bank"])["actors"].as_array().unwrap().len(), 2);

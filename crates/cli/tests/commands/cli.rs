@@ -337,7 +337,7 @@ fn streams_print_one_document_per_line_and_follow() {
     drop(tail);
 
     user.deploy("counter");
-    assert_eq!(user.says(&["logs", "counter"]), "");
+    assert_eq!(user.says(&["program", "logs", "counter"]), "");
     assert_eq!(user.json(&["programs"])["programs"][0]["program"], "counter");
 }
 

@@ -194,6 +194,7 @@ fn node_reports_missing_quorum() {
     let one = User::new();
     let (_node_one, said) = one.up_with(&PEERS);
     let (two, node_two) = join(&one, 2);
+    one.says(&["promote", "2"]);
     until_they_vote(&one, 2);
     assert!(is_ready(&said));
     drop(node_two);
@@ -235,7 +236,7 @@ fn invalid_join_tokens_are_rejected() {
     }
     is_refused(&token, 5, "member 2 joined with it");
     // A removed member's key can never rejoin.
-    one.says(&["remove", "2", "--yes"]);
+    one.says(&["member", "remove", "2", "--yes"]);
     let ran = learner.run(&joining(&invite(&one, &[]), &["--exit"]));
     assert_eq!((ran.code, ran.err.contains("was member 2 until")), (4, true), "{ran:?}");
     let garbled = format!("{}{}", &token[..token.len() - 9], "AAAAAAAAA");

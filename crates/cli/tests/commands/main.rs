@@ -20,7 +20,6 @@ mod receipts;
 mod releases;
 mod scenarios;
 mod snapshot;
-mod third_release;
 mod version;
 mod watch;
 

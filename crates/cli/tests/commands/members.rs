@@ -69,12 +69,12 @@ fn membership_lifecycle_from_invite_to_removal() {
 
     let (code, _, message) = user.fails(&["demote", "1"]);
     assert_eq!((code, message.contains("last voter")), (5, true), "{message}");
-    let (code, _, message) = user.fails(&["remove", "1", "--yes"]);
+    let (code, _, message) = user.fails(&["member", "remove", "1", "--yes"]);
     assert_eq!((code, message.contains("last voter")), (5, true), "{message}");
-    assert_eq!(user.json(&["remove", "2", "--dry-run"])["voters_left"], 1);
-    assert_eq!(user.fails(&["remove", "2"]).0, 2, "nobody was asked");
-    user.says(&["remove", "2", "--yes"]);
-    assert_eq!(user.fails(&["remove", "2", "--yes"]).1, "not-found");
+    assert_eq!(user.json(&["member", "remove", "2", "--dry-run"])["voters_left"], 1);
+    assert_eq!(user.fails(&["member", "remove", "2"]).0, 2, "nobody was asked");
+    user.says(&["member", "remove", "2", "--yes"]);
+    assert_eq!(user.fails(&["member", "remove", "2", "--yes"]).1, "not-found");
     assert_eq!(ids(&user.json(&["members"])), [1]);
     assert_eq!(ids(&user.json(&["members", "--removed"])), [1, 2]);
 }

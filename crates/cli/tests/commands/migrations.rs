@@ -59,33 +59,6 @@ fn a_late_migration_is_refused_and_the_remedy_runs_it() {
 }
 
 #[test]
-fn an_older_realm_refuses_harmful_steps_and_switches() {
-    for semantics in ["1", "2"] {
-        let user = User::new();
-        user.says(&["init", "--semantics", semantics]);
-        let node = user.up();
-        deploy(&user, FIRST, &relay::relay());
-        deploy(&user, SECOND, &relay::migrating());
-        let rebuild = package(&user, SECOND, &rebuilt());
-        for route in [&[][..], &["--key", "founder"]] {
-            let refusal = |args: &[&str]| user.fails(&[args, route].concat()).2;
-            assert_says(&refusal(&["deploy", &rebuild]), "althing semantics 3");
-            assert_says(&refusal(&["rollback", "p"]), "was migrated to version pk2");
-        }
-        user.says(&["semantics", "3"]);
-        assert_says(&user.says(&["deploy", &rebuild]), "no migration ran");
-        drop(node);
-        let _node = user.up();
-        assert_says(
-            &user.fails(&["rollback", "p", "--to", FIRST]).2,
-            "was migrated to version pk2",
-        );
-        assert_migrated_once(&user);
-        assert_eq!(user.json(&["log", "verify"])["agrees"], true);
-    }
-}
-
-#[test]
 fn a_contracts_keys_are_paged_and_need_both_grants() {
     let user = User::new();
     let _node = user.up();
@@ -112,20 +85,6 @@ fn a_contracts_keys_are_paged_and_need_both_grants() {
         user.says(&["grant", name, lacking]);
         user.says(&list);
     }
-}
-
-#[test]
-fn the_alarm_program_is_replaced_only_on_purpose() {
-    let user = User::new();
-    let _node = user.up();
-    user.deploy("alarm");
-    let clock = package(&user, "0.1.0", &Guest::default().component());
-    let replace = ["deploy", &clock, "--as", "alarm"];
-    for route in [&[][..], &["--key", "founder"]] {
-        assert_says(&user.fails(&[&replace, route].concat()).2, "runs the house's alarms");
-    }
-    user.says(&["disable", "alarm"]);
-    user.says(&replace);
 }
 
 #[test]

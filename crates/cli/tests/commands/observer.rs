@@ -148,8 +148,8 @@ fn a_light_observer_keeps_only_the_requested_keys() {
     let (_, kind, message) = hub.fails(&["kv", "get", "/other"]);
     assert!(kind == "conflict" && message.contains("/kept"), "{message}");
     assert_eq!(hub.fails(&["query", "counter", "value"]).1, "conflict");
-    assert_eq!(one.run_with(&["capsule", "put", "-", "/kept/file"], b"abc").code, 0);
-    assert!(hub.fails(&["capsule", "list", "/kept/"]).2.contains("an observer has none"));
+    assert_eq!(one.run_with(&["file", "put", "-", "/kept/file"], b"abc").code, 0);
+    assert!(hub.fails(&["file", "list", "/kept/"]).2.contains("an observer has none"));
     assert_eq!(hub.json(&["kv", "get", "/kept/file"])["capsule_bytes"], 3);
     let index = one.json(&["status"])["index"].as_u64().unwrap();
     until("the voter vouches", || {

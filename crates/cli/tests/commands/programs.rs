@@ -65,13 +65,13 @@ fn program_lifecycle_from_deploy_to_remove() {
     user.says(&["enable", "counter"]);
     assert_eq!(user.says(&["call", "counter", "increment"]), "4");
 
-    let (code, _, message) = user.fails(&["remove", "counter", "--yes"]);
+    let (code, _, message) = user.fails(&["program", "remove", "counter", "--yes"]);
     assert_eq!((code, message.contains("althing disable counter")), (5, true), "{message}");
     user.says(&["disable", "counter"]);
-    let dry = user.json(&["remove", "counter", "--dry-run"]);
+    let dry = user.json(&["program", "remove", "counter", "--dry-run"]);
     assert_eq!((&dry["keys"], &dry["images"]), (&json!(1), &json!(2)));
-    assert_eq!(user.fails(&["remove", "counter"]).0, 2, "nobody was asked");
-    assert_eq!(user.json(&["remove", "counter", "--yes"])["keys"], 1);
+    assert_eq!(user.fails(&["program", "remove", "counter"]).0, 2, "nobody was asked");
+    assert_eq!(user.json(&["program", "remove", "counter", "--yes"])["keys"], 1);
     assert_eq!(user.fails(&["call", "counter", "increment"]).1, "not-found");
     assert_eq!(user.fails(&["programs", "counter"]).1, "not-found");
 

@@ -93,10 +93,15 @@ fn readings_are_listed_watched_exported_and_kept() {
     assert!(last["mean"].as_f64().unwrap() > 21.0, "{exported}");
 
     let kept = json!({"raw_days": 7, "minute_days": 90, "hour_days": null});
-    assert_eq!(user.json(&["readings", "keep"]), kept);
+    let keep = |flags: &[&str]| {
+        let mut shown = user.json(&[&["readings", "keep"], flags].concat());
+        assert!(shown.as_object_mut().unwrap().remove("revision").is_some());
+        shown
+    };
+    assert_eq!(keep(&[]), kept);
     let changed = json!({"raw_days": 14, "minute_days": null, "hour_days": null});
-    assert_eq!(user.json(&["readings", "keep", "--raw", "14", "--minutes", "forever"]), changed);
-    assert_eq!(user.json(&["readings", "keep"]), changed);
+    assert_eq!(keep(&["--raw", "14", "--minutes", "forever"]), changed);
+    assert_eq!(keep(&[]), changed);
     assert_eq!(user.fails(&["readings", "keep", "--raw", "0"]).1, "invalid");
 }
 

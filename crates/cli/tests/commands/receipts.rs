@@ -32,7 +32,7 @@ fn sample_receipts_are_read_and_totalled() {
     }
     let folder = user.path("receipts").display().to_string();
     user.says(&["receipts", "samples", &folder, "--seed", "1", "--count", "3"]);
-    user.says(&["capsule", "put", &folder, "/"]);
+    user.says(&["file", "put", &folder, "/"]);
     for command in ["list", "csv"] {
         assert!(user.run(&["receipts", command]).err.contains("3 files not read yet"));
     }
@@ -103,7 +103,7 @@ fn difficult_documents_are_read_correctly_or_flagged() {
     let _node = user.up();
     user.says(&["extension", "install", EXTENSION, "--grant", "all"]);
     let papers = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/commands/receipts");
-    user.says(&["capsule", "put", papers, "/"]);
+    user.says(&["file", "put", papers, "/"]);
     totals(&user, 5);
     let read = |name: &str| {
         let receipt = user.json(&["receipts", "show", name]);

@@ -78,7 +78,7 @@ async fn is_replaced(damage: impl FnOnce(&File, u64)) {
     assert!(said.contains("the log is damaged"), "{said}");
     assert_eq!(fs::read(&path).unwrap(), damaged, "it is evidence");
 
-    let remove = cluster.running().user.json(&["remove", &member, "--yes"]);
+    let remove = cluster.running().user.json(&["member", "remove", &member, "--yes"]);
     assert!(remove["index"].is_number(), "{remove}");
     let new = cluster.add(Machine::new(&[])).await;
     let status = cluster.machines[new].status().await.unwrap();

@@ -233,9 +233,9 @@ async fn low_disk_space_purges_the_oldest_trash_and_is_reported() {
     let http = node.http();
     for (seed, path) in [(1, "/oldest"), (2, "/middle"), (3, "/newest")] {
         http.put(path, &noise(seed, 16 << 20)).ok();
-        node.user.says(&["capsule", "rm", path]);
+        node.user.says(&["file", "rm", path]);
     }
-    let trash = || node.user.says(&["capsule", "list", "--deleted"]);
+    let trash = || node.user.says(&["file", "list", "--deleted"]);
     assert!(trash().contains("/oldest") && !http.needs("trash-cut"));
     http.put("/fits-only-then", &noise(4, (disk.free_bytes() - 6 * MIB) as usize)).ok();
     assert!(!trash().contains("/oldest") && trash().contains("/middle"), "{}", trash());
@@ -244,7 +244,7 @@ async fn low_disk_space_purges_the_oldest_trash_and_is_reported() {
     http.put("/zeros", &vec![0; 40 << 20]).ok();
     http.put("/twin", &http.get("/fits-only-then").ok()).ok();
     for path in ["/zeros", "/twin"] {
-        node.user.says(&["capsule", "rm", path]);
+        node.user.says(&["file", "rm", path]);
     }
 
     // Another program fills the disk.
@@ -258,6 +258,6 @@ async fn low_disk_space_purges_the_oldest_trash_and_is_reported() {
     assert!(trash().contains("/middle"), "{}", trash());
     http.put("/small", &noise(6, 1 << 20)).ok();
     assert!(!trash().contains("/middle") && http.needs("trash-cut"));
-    node.user.says(&["capsule", "undelete", "/newest"]);
+    node.user.says(&["file", "undelete", "/newest"]);
     assert!(http.get("/newest").ok() == noise(3, 16 << 20));
 }

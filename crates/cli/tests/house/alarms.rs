@@ -96,7 +96,6 @@ async fn shows(user: &User, text: &str) {
 async fn alarm_fires_once_across_leader_failures() {
     let mut cluster = Cluster::of(3).await;
     let user = &cluster.running().user;
-    user.deploy("alarm");
     let webhook = Webhook::stored_by(user);
     freezer_is(user, -18.0);
     says(
@@ -155,13 +154,12 @@ async fn alarm_fires_once_across_leader_failures() {
 async fn invalid_alarms_are_explained_and_a_failing_webhook_is_reported() {
     let user = User::new();
     let _node = user.up();
-    user.deploy("alarm");
     let webhook = Webhook::stored_by(&user);
     freezer_is(&user, -9.0);
     for (line, code, text) in [
         ("cellar/frezer/temperature --silent", 3, "did you mean cellar/freezer/temperature"),
         ("SERIES --needs", 2, "cannot be used with"),
-        ("SERIES", 2, "--above"),
+        ("SERIES --not-silent", 2, "has no condition"),
         ("SERIES --above -15°C", 2, "without a unit"),
         ("SERIES --above -15 --for 10", 2, "like 90s"),
         ("SERIES --above -15 --for 1500ms", 2, "whole seconds"),
@@ -193,7 +191,6 @@ fn an_alarm_on_a_stale_series_gets_a_note() {
     let user = User::new();
     user.json(&["init"]);
     let _node = user.up();
-    user.deploy("alarm");
     freezer_is(&user, -18.0);
     user.write("log.csv", "time,air\n2026-01-01T00:00:00Z,1\n2026-01-01T00:10:00Z,2\n");
     user.says(&["readings", "import", user.path("log.csv").to_str().unwrap()]);
@@ -220,6 +217,7 @@ async fn missing_backup_disk_and_dead_leader_each_notify_once() {
     let disk = mount.path().join("disk");
     let to = format!("backup.to={}/backups", disk.display());
     let mut cluster = Cluster::of(2).await;
+    says(&cluster.machines[0].user, "key recovery");
     let keeper = cluster.add(Machine::new(&[&to, "backup.interval=5s"])).await;
     cluster.hand_over(0).await;
     let user = &cluster.machines[keeper].user;
@@ -258,5 +256,5 @@ async fn full_disk_notification_is_sent_even_though_writes_fail() {
     node.start().await;
     webhook.takes("on", "member-1-disk");
     has_sent(&node.user, 1).await;
-    assert_ne!(node.user.run(&["alarm", "set", "house", "--needs"]).code, 0);
+    assert_ne!(node.user.run(&["alarm", "set", "house", "--for", "1m"]).code, 0);
 }

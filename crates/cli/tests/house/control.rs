@@ -9,15 +9,15 @@ use althing_testing::until;
 use serde_json::{Value, json};
 use std::{fs, time::Duration};
 
-const LEAK: &str = "--above 0.5 --on 'switch plug off' --off 'switch plug on'";
-const HEAT: &str =
+pub(crate) const LEAK: &str = "--above 0.5 --on 'switch plug off' --off 'switch plug on'";
+pub(crate) const HEAT: &str =
     "--series room/value --below 19 --release 21 --on 'switch plug on' --off 'switch plug off'";
 
 /// Fixture with one smart plug, representing a heater or valve, whose safe state is off.
 pub(crate) struct Home {
     pub(crate) house: House,
     pub(crate) witness: Witness,
-    plug: Plug,
+    pub(crate) plug: Plug,
 }
 
 impl Home {
@@ -128,7 +128,8 @@ async fn silent_sensor_forces_the_safe_state_for_every_form_of_rule() {
         ),
     ];
     for (sensor, rule) in rules {
-        let set = home.house.says(&format!("automation set heat --series room/value {rule}"));
+        let set =
+            home.house.says(&format!("automation set heat --replace --series room/value {rule}"));
         assert!(set.contains("If a sensor is silent, switch mqtt-in/plug/power off"), "{set}");
         for name in ["room", "lux"] {
             home.send(&format!("{name}/status"), "true").await;
@@ -211,11 +212,14 @@ async fn rule_tracks_renamed_devices_and_reports_removed_ones() {
         house.says(&format!("mqtt add {name}"));
         house.comes_to_say("kv list /.althing/nodes/mqtt/links/", name).await;
     }
-    let set =
-        house.says("automation set leak --series floor/water --above 0.5 --on 'switch main close'");
-    assert!(set.contains("althing device safe main/water"), "{set}");
-    assert!(house.problems().contains("has no safe state yet"));
+    let rule = "automation set leak --series floor/water --is on --on 'switch main close'";
+    let refused = house.run(rule);
+    assert!(
+        refused.code == 5 && refused.err.contains("althing device safe main/water"),
+        "{refused:?}"
+    );
     assert!(house.says("device safe main close").contains("off (CLOSE)"));
+    house.says(rule);
 
     house.broker.publish("z/floor/availability", &["-r", "-n"]).await;
     house.announce("binary_sensor/1", zigbee("cellar", "binary_sensor/1")).await;
@@ -296,10 +300,6 @@ async fn one_rule_watches_many_sensors_and_runs_several_actions() {
     )
     .await;
     assert_eq!(home.witness.count("alarms/notice"), 2);
-
-    home.house.says("mqtt add floor-c/value floor-c");
-    assert!(home.house.says("automation show leak").contains("added later"));
-    home.reports("The automation leak may not hear").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -332,21 +332,9 @@ async fn device_does_not_reveal_private_series() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_heater_that_is_left_on_by_a_removed_rule_is_reported() {
-    let mut home = Home::with(&["room"]).await;
-    home.house.says(&format!("automation set heat {HEAT}"));
-    home.send("room", "17").await;
-    home.shows("It is on").await;
-    home.house.says("automation rm heat");
-    home.reports("was left outside its safe state").await;
-    home.house.says("device release plug");
-    assert!(!home.house.problems().contains("The device"));
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn possibly_lost_leak_message_is_reported_until_the_sensor_publishes_again() {
     let mut home = Home::with(&["floor"]).await;
-    home.house.says("mqtt add floor/value floor --kind state");
+    home.house.says("mqtt add floor/value floor --kind state --replace");
     home.house.says(&format!("automation set leak --series floor/value {LEAK}"));
     home.house.broker.publish("floor", &["-q", "0", "-m", "OFF"]).await;
     home.shows("It is on").await;

@@ -141,31 +141,18 @@ async fn switching_completes_only_when_the_device_reports_its_state() {
     assert_eq!(by_hand.text().trim_end(), "switch shed/power: is on");
     assert!(house.says("readings list mqtt-in/shed").contains("  on  "));
 
-    house.says("automation set stop --series mqtt-in/ready/z --above 0 --on 'switch shed off'");
+    // A rule may be older than its switch, which then has no safe state.
+    house.says("mqtt remove shed/power");
+    house.says("automation set stop --series ready/z --above 5 --on 'mqtt cmnd/shed/POWER OFF'");
+    house.says("mqtt add shed");
+    assert!(house.problems().contains("has no safe state yet"));
+    house.keep("ready/z", "6").await;
     assert!(house.says("automation show stop").contains("switch Shed: power off"));
     house.comes_to_say("automation show stop", "has not reported that it is off").await;
     assert!(plug.count("cmnd/shed/POWER") >= 3, "the command is repeated");
     assert!(house.problems().contains("The automation stop cannot run its action"));
     report("OFF").await;
     settles(&house.user, "stop", "on").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn silent_sensor_does_not_turn_a_device_on_unless_configured() {
-    let house = House::new().await;
-    let device = json!({"ids": "ccdd", "name": "Valve"});
-    let config = json!({"name": "Water", "cmd_t": "v/set", "stat_t": "v/state", "dev": device});
-    house.announce("switch/v/water", config).await;
-    house.says("mqtt add Valve");
-    house.says("mqtt add cellar/leak leak");
-    let acts_on_silence = |actions: &str| {
-        let line = format!("automation set leak --series cellar/leak --above 0.5 {actions}");
-        house.says(&line).contains("If the sensor is silent, switch")
-    };
-
-    assert!(!acts_on_silence("--on 'switch valve off' --off 'switch valve on'"));
-    assert!(acts_on_silence("--on 'switch valve off' --off 'switch valve on' --silent off"));
-    assert!(acts_on_silence("--on 'switch valve on' --off 'switch valve off'"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -121,12 +121,14 @@ async fn the_next_leader_keeps_a_demand_until_its_reading_is_stale() {
     let leader = cluster.leader().await;
     cluster.machines[leader].kill();
     cluster.leader().await;
-    let sent = witness.all("plug/set").len();
-    until("the next leader repeats the command", async || witness.all("plug/set").len() > sent)
-        .await;
-    assert!(witness.all("plug/set").iter().all(|command| command == "ON"));
+    let offs = || witness.all("plug/set").iter().filter(|command| *command == "OFF").count();
+    until("the will, and then the next leader's command", async || {
+        offs() > 0 && witness.all("plug/set").last().is_some_and(|command| command == "ON")
+    })
+    .await;
+    let before = offs();
     measure(&cluster.running().user, "a/b/c", 17.0, 500);
-    witness.sees("plug/set", "OFF").await;
+    until("the heater is off", async || offs() > before).await;
     assert_has(cluster.running().user.says(&["device"]), "has no fresh value");
 }
 

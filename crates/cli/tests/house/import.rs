@@ -59,6 +59,40 @@ fn a_file_with_a_bom_semicolons_and_decimal_commas_is_imported() {
     assert!(!needs.contains("kuhl-truhe"), "a file is no sensor that fell silent: {needs}");
 }
 
+/// A TZif file for a zone that is seven hours behind UTC all year.
+fn always_mountain_time() -> Vec<u8> {
+    // No indicators, leap seconds or transitions; one time type, with four bytes of abbreviation.
+    let counts = [0_u32, 0, 0, 0, 1, 4].map(u32::to_be_bytes).concat();
+    let offset = (-7 * 3600_i32).to_be_bytes();
+    let block = [&b"TZif2"[..], &[0; 15], &counts, &offset, &[0, 0], b"MST\0"].concat();
+    [&block[..], &block, b"\nMST7\n"].concat()
+}
+
+#[test]
+fn zones_come_from_the_systems_database() {
+    let user = User::new();
+    let database = user.path("zoneinfo");
+    fs::create_dir_all(database.join("America")).unwrap();
+    // Vancouver stopped changing its clocks in 2026. By the rules of 2024, this noon is 20:00 UTC.
+    fs::write(database.join("America/Vancouver"), always_mountain_time()).unwrap();
+    user.write("log.csv", "time,temp\n2026-12-01 12:00,1\n");
+    let file = user.path("log.csv");
+    let run = |machine_zone: &str, args: &[&str]| {
+        let mut command = user.command(args);
+        let ran = command.env("TZDIR", &database).env("TZ", machine_zone).output().unwrap();
+        (ran.status.success(), String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap())
+    };
+    let import = ["readings", "import", file.to_str().unwrap(), "--dry-run"];
+    let import_in = |zone| run("UTC", &[&import[..], &["--zone", zone]].concat());
+
+    for (is_done, said) in [import_in("america/vancouver"), run("America/Vancouver", &import)] {
+        assert!(is_done && said.contains("2026-12-01T19:00"), "{said}");
+    }
+    for (is_done, said) in [import_in("Europe/Berlin"), run("Europe/Berlin", &import)] {
+        assert!(!is_done && said.contains("tzdata"), "{said}");
+    }
+}
+
 #[test]
 fn a_file_in_an_old_encoding_keeps_its_titles() {
     let user = User::new();
@@ -75,7 +109,7 @@ fn a_file_in_an_old_encoding_keeps_its_titles() {
     assert!(western["notes"].to_string().contains("Windows-1252"), "{western}");
 
     write(b"\xca\xf3\xf5\xed\xff");
-    assert!(user.fails(&command).2.contains("--encoding"));
+    assert!(user.json(&command)["notes"].to_string().contains("--encoding"));
     let _node = user.up();
     let russian = user.json(&[&command[..3], &["--encoding", "windows-1251"]].concat());
     assert_eq!(russian["series"][0]["series"], "import/log/kukhnia");
@@ -255,17 +289,4 @@ fn export_does_not_merge_equal_values_or_values_on_a_minute_boundary() {
     let exported = export(&user, &["import/log/bell"]);
     let values = exported.lines().skip(1).map(|line| line.split(',').nth(2).unwrap());
     assert_eq!(Vec::from_iter(values), ["1", "1", "2", "4"], "{exported}");
-}
-
-#[test]
-fn names_keep_accents_unless_an_older_release_created_the_series() {
-    let user = User::new();
-    let _node = user.up();
-    let import = |header: &str, hour: u8| {
-        user.write("x.csv", &format!("time,{header}\n2026-01-20T{hour}:00:00Z,1,2\n"));
-        let imported = user.json(&["readings", "import", user.path("x.csv").to_str().unwrap()]);
-        [0, 1].map(|place| imported["series"][place]["series"].as_str().unwrap().to_owned())
-    };
-    import("belgi,other", 10);
-    assert_eq!(import("België,Île", 11), ["import/x/belgi", "import/x/ile"]);
 }

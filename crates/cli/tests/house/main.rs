@@ -8,13 +8,14 @@ mod control;
 mod devices;
 mod examples;
 mod extensions;
-mod fourth_release;
 mod import;
+mod leases;
 mod mayhem;
 mod neighbours;
 mod plug;
 mod prometheus;
 mod recovery;
+mod settings;
 mod spokes;
 mod voters;
 

@@ -26,6 +26,7 @@ async fn heater_held_on_in_a_snapshot_stays_off_after_the_restore() {
     let openings = home.openings();
     let commands = home.witness.all("plug/set").len();
     home.house.start();
+    home.house.user.says(&["open", "--yes"]);
     until("a new command", async || home.witness.all("plug/set").len() > commands).await;
     home.shows("dates from before a recovery").await;
     assert_eq!(home.openings(), openings);
@@ -45,6 +46,7 @@ async fn heater_held_on_is_switched_off_when_another_history_appears() {
     restored.start().await;
 
     let user = &restored.user;
+    user.says(&["open", "--yes"]);
     let mut plug = Plug::new("plug");
     user.says(&["mqtt", "set", &broker.address()]);
     user.says(&Vec::from_iter(plug.recording().split(' ')));
@@ -56,4 +58,21 @@ async fn heater_held_on_is_switched_off_when_another_history_appears() {
     witness.sees("plug/set", "OFF").await;
     let shown = user.says(&["device", "show", "plug"]);
     assert!(shown.contains("the realm split into two histories"), "{shown}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_drill_never_reaches_the_broker() {
+    let home = Home::with(&[]).await;
+    turn(&home.house.user, "on");
+    let backup = home.house.user.path("one.backup").display().to_string();
+    home.house.user.says(&["backup", &backup, "--unencrypted"]);
+
+    let drill = User::new();
+    drill.says(&["restore", &backup, "--drill"]);
+    let _node = drill.up();
+    assert!(drill.fails(&["open", "--yes"]).2.contains("never opens"));
+    let publish = json!({"topic": "plug/set", "payload": "ON"}).to_string();
+    assert_ne!(drill.run(&["ops", "call", "action:mqtt.publish.v1", &publish]).code, 0);
+    let said = drill.run(&["doctor", "--json"]).out;
+    assert!(said.contains("This is a drill"), "{said}");
 }

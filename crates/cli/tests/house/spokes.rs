@@ -236,6 +236,7 @@ fn hub_restored_from_a_snapshot_receives_newer_readings_again() {
     hub.kill();
     hub.says(&["snapshot", "restore", snapshot.as_str().unwrap(), "--yes"]);
     hub.up("none", &["--listen", hub_at]);
+    hub.says(&["open", "--yes"]);
     until("the hub has all again", || (hub.measured(from_us, to_us + 1) == measured).then_some(()));
 
     let own = fs::read_to_string(spoke.user.path("data/address")).unwrap();

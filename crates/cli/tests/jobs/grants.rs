@@ -1,7 +1,7 @@
 //! Tests permissions for jobs, leases and job results.
 
 use althing_client::{Client, Endpoint, generate};
-use althing_harness::{House, User};
+use althing_harness::{House, Running, User};
 use althing_protocol::{Error, Kind, Result, jobs, limits::LEASE_US_MAX, v1};
 
 #[test]
@@ -89,4 +89,22 @@ fn role_add_needs_no_extra_grants_for_a_preset_role() {
     assert!(
         house.says("--token-file clerk.token role add worker helper").contains("has role worker")
     );
+}
+
+#[test]
+fn a_worker_takes_jobs_with_the_token_of_a_second_device() {
+    let house = House::new();
+    house.says("person add Ann --out ann");
+    let device = house.json("--token-file ann person add-device attic --out attic");
+    let key = device["key"].as_str().unwrap();
+    house.ends(&format!("role add worker {key}"), 2, "is a device of ann");
+    house.ends(&format!("grant {key} sys/jobs.claim"), 2, "is a device of ann");
+    house.says("role add worker ann");
+    assert!(house.says(&format!("access --of {key}")).contains("jobs.claim"));
+
+    house.user.write("worker.toml", "[worker.commands.nothing]\nrun = ['true']");
+    let _worker = Running::of(
+        house.command("--token-file attic worker worker.toml --dir jobs").spawn().unwrap(),
+    );
+    house.job_when(house.submit("nothing"), "done");
 }

@@ -14,13 +14,13 @@ fn second_run_processes_only_new_and_changed_files() {
     house.put("/inner/a.txt", "bad");
     let map = "job map sift --over /in --to /in/out --ending .txt --attempts 1";
     house.ends(map, 8, "3 inputs, 3 new jobs: 2 done, 1 failed, 0 left");
-    assert_eq!(house.says("capsule get '/in/out/x y/ü/a.TXT' -"), "good 2\n");
+    assert_eq!(house.says("file get '/in/out/x y/ü/a.TXT' -"), "good 2\n");
     house.ends(map, 8, "/in/outer.txt: ");
     // The dead job for the file's previous version remains in the group but is ignored.
     for text in ["good 3\n", "good 4\n", "good 3\n"] {
         house.put("/in/outer.txt", text);
         house.ends(map, 0, "3 inputs, 1 new job: 3 done, 0 failed, 0 left");
-        assert_eq!(house.says("capsule get /in/out/outer.txt -"), text);
+        assert_eq!(house.says("file get /in/out/outer.txt -"), text);
     }
     house.ends("job map sift --over in/ --to /in/out/ --ending TXT", 0, "0 new jobs: 3 done");
     house.ends(&format!("{map} --group again"), 0, "3 new jobs: 3 done");
@@ -46,7 +46,7 @@ fn map_cancels_outdated_jobs_and_does_not_wait_for_unrelated_ones() {
 
 fn fill(house: &House, files: usize) {
     (0..files).for_each(|n| house.user.write(&format!("in/{n}"), "good"));
-    house.says("capsule put in /");
+    house.says("file put in /");
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn map_waits_when_the_queue_is_full_and_resumes_after_a_kill() {
     assert!(ran.code == 0 && ran.out.contains("8 done, 0 failed, 0 left"), "{ran:?}");
     assert!(ran.err.contains("waiting for room"), "{ran:?}");
     assert_eq!(house.json("job list")["jobs"].as_array().unwrap().len(), 8);
-    assert_eq!(house.json("capsule list /out")["capsules"].as_array().unwrap().len(), 8);
+    assert_eq!(house.json("file list /out")["capsules"].as_array().unwrap().len(), 8);
 }
 
 #[test]

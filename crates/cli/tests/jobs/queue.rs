@@ -1,6 +1,6 @@
 //! Tests `althing job`: individual jobs and queue behaviour.
 
-use althing_harness::{House, Ran, User};
+use althing_harness::{House, Ran};
 use std::{
     io::{BufRead as _, BufReader},
     process::Stdio,
@@ -164,16 +164,4 @@ fn watch_survives_a_restart_without_duplicates() {
     node.line();
     house.says("job cancel 1");
     assert!(watch.text().contains("job 1 is cancelled"));
-}
-
-#[test]
-fn error_under_old_semantics_suggests_the_switch_command() {
-    let user = User::new();
-    user.says(&["init", "--semantics", "1"]);
-    let house = House::of(user, &[]);
-    house.says("token new guest --role reader");
-    for line in ["submit a", "map a --over /a --to /b", "list", "pause", "schedule set a @daily a"]
-    {
-        house.ends(&format!("job {line}"), 5, "althing semantics 2");
-    }
 }

@@ -46,7 +46,7 @@ fn a_worker_passes_checkpoint_limits_and_grants_to_a_task() {
         files.path()
     ));
     house.says(&format!("job install {} --name probe", package("task-probe")));
-    house.says("capsule cp /.althing/tasks/probe /mine/probe");
+    house.says("file cp /.althing/tasks/probe /mine/probe");
     let ends = |work: &str, code, text| {
         house.ends(&format!("job submit {work} --attempts 2 --backoff 1ms --wait"), code, text);
     };
@@ -66,7 +66,7 @@ fn thumbnails_are_written_to_the_default_path() {
                 .unwrap();
         house.put(&format!("/photos/{name}"), file);
         house.says(&format!("job submit photo-thumbnails --input /photos/{name} --wait"));
-        house.says(&format!("capsule get /processed_photos/{name}.jpg {name}"));
+        house.says(&format!("file get /processed_photos/{name}.jpg {name}"));
         // JPEG frame header: 8 bits, height 64, width 96.
         let upright = [0xff, 0xc0, 0, 17, 8, 0, 64, 0, 96];
         let made = fs::read(house.user.path(name)).unwrap();

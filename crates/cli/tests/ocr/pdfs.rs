@@ -32,7 +32,7 @@ fn path_and_base64_inputs_each_require_their_grants() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     let pdf = Sample::of(RECEIPT).pdf();
-    user.says(&["capsule", "put", &sample_file(&user, &pdf), "/a.pdf"]);
+    user.says(&["file", "put", &sample_file(&user, &pdf), "/a.pdf"]);
     assert_eq!(user.says(&["ocr", "--capsule", "a.pdf"]), TEXT);
     is_refused(&user, &["ops", "call", "query:ai.ocr.v1", "{}"], "invalid", "exactly one");
 

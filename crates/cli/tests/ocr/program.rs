@@ -34,7 +34,7 @@ fn models_binary_problems_are_reported_and_receipts_wait_for_the_fix() {
 
     let extension = althing_testing::built("extensions/receipts");
     user.says(&["extension", "install", extension.to_str().unwrap(), "--grant", "all"]);
-    user.says(&["capsule", "put", &file, "/receipts/a.pdf"]);
+    user.says(&["file", "put", &file, "/receipts/a.pdf"]);
     let status = || user.says(&["extension", "list"]);
     until("the trouble", || status().contains("althing-models is not compatible").then_some(()));
 

@@ -8,9 +8,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Redirect stubs for paths that released binaries still print.
-const REDIRECTS: [&str; 2] = ["docs/import.md", "docs/repair.md"];
-
 /// Returns the lines outside code blocks.
 fn prose(text: &str) -> impl Iterator<Item = &str> {
     let mut is_code = false;
@@ -63,7 +60,7 @@ fn every_page_is_linked_from_an_index() {
     let named = ["docs/README.md", "ARCHITECTURE.md"].into_iter().flat_map(links);
     let named = BTreeSet::from_iter(named.map(|(file, _)| file));
     let mut pages = pages_in("docs");
-    pages.retain(|page| page != "docs/README.md" && !REDIRECTS.contains(&page.as_str()));
+    pages.retain(|page| page != "docs/README.md");
     pages.retain(|page| !named.contains(&checkout().join(page)));
     assert!(pages.is_empty(), "docs/README.md or, for internals, ARCHITECTURE.md lacks {pages:?}");
 }

@@ -53,11 +53,11 @@ fn file_survives_a_node_kill() {
     let node = user.up();
     let mut bytes = vec![0; 3 << 20];
     blake3::Hasher::new().finalize_xof().fill(&mut bytes);
-    assert_eq!(user.run_with(&["capsule", "put", "-", "/photo"], &bytes).code, 0);
+    assert_eq!(user.run_with(&["file", "put", "-", "/photo"], &bytes).code, 0);
     drop(node);
     let _node = user.up();
     let copy = user.path("copy");
-    user.says(&["capsule", "get", "/photo", copy.to_str().unwrap()]);
+    user.says(&["file", "get", "/photo", copy.to_str().unwrap()]);
     assert!(fs::read(copy).unwrap() == bytes);
 }
 

@@ -1,4 +1,5 @@
-//! Checks that commands mentioned in the manual exist. Other tests run the ones in `sh` blocks.
+//! Checks that the commands in the manual exist, and those in the manual of the last release. Other tests run the ones
+//! in `sh` blocks.
 
 use crate::help;
 use althing_harness::{User, page};
@@ -32,6 +33,36 @@ fn the_manual_mentions_only_commands_and_flags_that_exist() {
         }
     }
     assert!(wrong.is_empty(), "not in --help:\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn commands_and_operations_in_the_released_manual_still_exist() {
+    let list = page::read("verify/corpus/releases/14e018d7/manual.txt");
+    let (commands, operations): (Vec<_>, Vec<_>) =
+        list.lines().partition(|line| line.starts_with("althing"));
+    assert!(!commands.is_empty() && !operations.is_empty());
+
+    let mut helps = Helps::new();
+    let mut lost = Vec::new();
+    for line in commands {
+        let (flags, path): (Vec<_>, Vec<_>) =
+            line.split(' ').skip(1).partition(|word| word.starts_with('-'));
+        let Some(items) = helps.of(&path) else {
+            lost.push(line.to_owned());
+            continue;
+        };
+        let missing = flags.iter().filter(|flag| !items.iter().any(|item| has_flag(item, flag)));
+        lost.extend(missing.map(|flag| format!("althing {} {flag}", path.join(" "))));
+    }
+
+    let user = User::new();
+    let _node = user.up();
+    let listed = user.json(&["ops", "list"]);
+    let listed = listed["operations"].as_array().unwrap();
+    let missing =
+        operations.into_iter().filter(|name| !listed.iter().any(|it| it["name"] == *name));
+    lost.extend(missing.map(str::to_owned));
+    assert!(lost.is_empty(), "programs that follow that manual need:\n{}", lost.join("\n"));
 }
 
 #[test]
@@ -118,6 +149,6 @@ impl Helps {
 }
 
 fn has_flag(item: &help::Item, flag: &str) -> bool {
-    item.term.split([' ', '.', '[']).any(|word| word == flag)
+    item.term.split([' ', ',', '.', '[']).any(|word| word == flag)
         || item.text.contains(&format!("[alias: {flag}]"))
 }

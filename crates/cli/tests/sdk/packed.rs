@@ -75,7 +75,7 @@ fn two_mails_make_two_entries(user: &User, logged: impl Fn(&str)) {
             tourist::pdf(text)
         );
         let order = format!("/orders/{disposition}.eml");
-        assert_eq!(user.run_with(&["capsule", "put", "-", &order], mail.as_bytes()).code, 0);
+        assert_eq!(user.run_with(&["file", "put", "-", &order], mail.as_bytes()).code, 0);
         logged(&format!("done: Written {order}"));
     }
     let listed =

@@ -220,7 +220,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         }
         let progress = self.progress().remove(&to);
         let heard = progress.and_then(|progress| progress.heard_ms_ago);
-        if heard.is_none_or(|ago_ms| ago_ms > self.config.election_ms) {
+        if heard.is_none_or(|ago_ms| ago_ms > self.config.election_max_ms()) {
             return refuse("it is not responding".into());
         }
         let last = self.last()?.unwrap_or(0);
@@ -246,6 +246,15 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     pub fn set_campaigns(&self, on: bool) {
         self.campaigns.store(on, Ordering::Relaxed);
         self.engine.runtime_config().elect(on);
+    }
+
+    /// Sets whether the timer of a leader's heartbeats runs. The default is on. Without other members, it would only
+    /// wake the process.
+    pub fn set_heartbeats(&self, on: bool) {
+        let config = self.engine.runtime_config();
+        if config.is_tick_enabled() != on {
+            config.tick(on);
+        }
     }
 
     /// Allows the leader, once, to resend entries that `follower` acknowledged and then lost. The caller must ensure

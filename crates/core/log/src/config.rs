@@ -28,8 +28,7 @@ pub struct LogConfig {
     pub index_interval_bytes: Option<NonZeroU64>,
     /// Size of the in-memory cache of recent entries, in bytes. Older entries are read from disk.
     pub cache_bytes_max: usize,
-    /// The interval of a leader's heartbeats, in milliseconds. A heartbeat counts only if it is answered within this
-    /// time, so the value must exceed the round trip to a majority of the nodes.
+    /// The interval of a leader's heartbeats, in milliseconds. The next is sent only after the answer.
     pub heartbeat_ms: u64,
     /// The election timeout, in milliseconds. Must exceed two heartbeats. The leader's lease lasts 1.5 timeouts. After
     /// a full lease without contact, a voter campaigns within another 1 to 1.5 timeouts, so failover takes about 2.75

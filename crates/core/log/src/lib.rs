@@ -36,6 +36,7 @@
 mod cluster;
 mod config;
 mod copy;
+mod elastic;
 mod fault;
 mod flight;
 mod follow;
@@ -66,6 +67,7 @@ mod suite;
 pub use cluster::{Leadership, Members, Progress, Watch};
 pub use config::{LogConfig, NODE_MAX};
 pub use copy::LogCopy;
+pub use elastic::{Elastic, ElasticInstant};
 pub use log::Log;
 pub use membership::voters;
 pub use metrics::Metrics;

@@ -8,7 +8,7 @@ use crate::refusal::Refusal;
 use crate::replica::{Committed, Replica};
 use crate::store::{Id, Record, State, Store, entry, id_of};
 use crate::types::{Command, Types};
-use crate::{ENTRY_BYTES_MAX, LogConfig};
+use crate::{ENTRY_BYTES_MAX, Elastic, LogConfig};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use futures::StreamExt;
@@ -18,7 +18,6 @@ use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, ForwardReason};
 use openraft::metrics::WaitError;
 use openraft::{AsyncRuntime, Instant, Raft, RaftMetrics};
-use openraft_rt_tokio::TokioRuntime;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
@@ -37,7 +36,7 @@ const COMPACT_WAIT: Duration = Duration::from_secs(10);
 type Engine<R, T> = Raft<Types<<R as Replica>::Response, T>, Machine<R>>;
 
 /// A running log of replica `R`, on async runtime `T`. Clones are handles of the same log.
-pub struct Log<R: Replica, T: AsyncRuntime = TokioRuntime> {
+pub struct Log<R: Replica, T: AsyncRuntime = Elastic> {
     pub(crate) engine: Engine<R, T>,
     pub(crate) store: Store,
     pub(crate) replica: Arc<R>,

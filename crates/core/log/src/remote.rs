@@ -30,6 +30,8 @@ use std::time::Duration;
 /// Timeout for an append response and for opening an exchange. A follower flushes before responding, which takes
 /// seconds on a busy SD card.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
+/// A large append gets the time that it needs at this rate, too.
+const BYTES_PER_SECOND_MIN: f64 = 32_768.0;
 
 type Config<R, T> = Types<<R as Replica>::Response, T>;
 type Append<R, T> = AppendEntriesRequest<Config<R, T>>;
@@ -73,12 +75,15 @@ enum Phase<R: Replica, T: AsyncRuntime> {
 struct Exchange<R: Replica, T: AsyncRuntime> {
     sent: FlightGuard<Appends<R, T>, PendingAppend<T>>,
     answers: BoxStream<'static, io::Result<Bytes>>,
+    /// When the last response arrived. Until then, the next append may have been waiting for the link.
+    answered: T::Instant,
 }
 
 /// An append in flight.
 struct PendingAppend<T: AsyncRuntime> {
     sent: Sent,
     at: T::Instant,
+    patience: Duration,
 }
 
 impl<R: Replica, X: Transport> Remote<R, X> {
@@ -151,14 +156,17 @@ impl<R: Replica, X: Transport> Remote<R, X> {
             flight.poll_next(cx, |request| {
                 let sent = Sent::of(&request);
                 let frame = wire::encode_append(request);
-                let flying = PendingAppend { sent, at: T::Instant::now() };
+                let travel = Duration::from_secs_f64(frame.len() as f64 / BYTES_PER_SECOND_MIN);
+                let flying =
+                    PendingAppend { sent, at: T::Instant::now(), patience: ANSWER_WAIT + travel };
                 Some((frame.clone(), frame.len(), flying))
             })
         });
         let opening = self.transport.exchange(self.node, frames.boxed());
         let answers = T::timeout(ANSWER_WAIT, opening).await;
         let answers = answers.map_err(|_| self.unreachable("timed out opening a stream"))?;
-        Ok(Exchange { sent, answers: answers.map_err(|error| self.unreachable(error))? })
+        let answers = answers.map_err(|error| self.unreachable(error))?;
+        Ok(Exchange { sent, answers, answered: T::Instant::now() })
     }
 
     /// Returns the next response. The engine timestamps each request when it yields it, and credits a response to every
@@ -169,16 +177,23 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         &self,
         exchange: &mut Exchange<R, T>,
     ) -> Option<Appended<R, T>> {
-        let Exchange { sent, answers } = exchange;
+        let Exchange { sent, answers, answered } = exchange;
         loop {
             sent.release();
             if sent.is_over() {
                 return None;
             }
-            let left = |flying: &PendingAppend<T>| ANSWER_WAIT.saturating_sub(flying.at.elapsed());
+            let since = *answered;
+            let left = |flying: &PendingAppend<T>| {
+                flying.patience.saturating_sub(flying.at.max(since).elapsed())
+            };
             // With no request in flight, the timeout only restarts the loop.
             let wait = sent.oldest(left).unwrap_or(ANSWER_WAIT);
-            let why = match T::timeout(wait, answers.next()).await {
+            let answer = T::timeout(wait, answers.next()).await;
+            if answer.is_ok() {
+                *answered = T::Instant::now();
+            }
+            let why = match answer {
                 Ok(Some(Ok(bytes))) => match sent.land_and_hold() {
                     Some(done) => match wire::decode_append_answer(bytes, &done.sent) {
                         Ok(Ok(_))

@@ -250,7 +250,8 @@ impl<'a> EntryRun<'a> {
         image: Option<&v1::ImageInfo>,
     ) -> Result<v1::Outcome, Halt> {
         let context = Context {
-            author: batch.author,
+            author: self.table.person_of(&batch.author),
+            signer: batch.author,
             index: self.index,
             position,
             timestamp_us: self.timestamp_us,

@@ -55,7 +55,7 @@ impl<T> Cached<T> {
 #[derive(Debug)]
 pub(crate) struct Versions {
     old: Value,
-    new: Value,
+    pub(crate) new: Value,
 }
 
 /// Hashes `change` into the version at `key`.

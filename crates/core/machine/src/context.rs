@@ -6,8 +6,10 @@ use althing_protocol::{Error, Hash, PublicKey, Result, limits, v1};
 /// Where, when and on whose authority an instruction runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Context {
-    /// The key that signed the instruction.
+    /// The key whose rights the instruction uses: its signer, or that device's person.
     pub author: PublicKey,
+    /// The key that signed the instruction. Sessions belong to it.
+    pub signer: PublicKey,
     /// Index of its entry.
     pub index: u64,
     /// The instruction's position within its entry.

@@ -145,9 +145,10 @@ impl Notes {
     ) {
         let trace = mem::take(&mut *self.trace);
         let author = asked.batch.author;
+        let person = table.person_of(&author);
         let needs = machine.needs(table.semantics(), asked).unwrap_or_default();
         let granting = |need: RequiredGrant| {
-            let grant = table.granting(&author, &need, asked.now_us).ok()?.clone();
+            let grant = table.granting(&person, &need, asked.now_us).ok()?.clone();
             Some(GrantUsed { need, grant })
         };
         self.instructions.push(InstructionExplained {

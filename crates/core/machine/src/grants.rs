@@ -3,25 +3,27 @@
 //! An exclusive grant reserves its prefix: below it, only grants for this prefix or a longer one count. So a single
 //! grant can restrict writes to `/processed_photos` to the desktop's key, even against keys with full access.
 
+mod cache;
+mod devices;
 mod reads;
 mod tokens;
+
+pub(crate) use cache::GrantCache;
+pub(crate) use devices::check_reach;
 
 use crate::{
     Halt,
     bounds::check_bytes,
-    cached::{self, Cached},
+    cached::{self, Versions},
     keyspace,
 };
 use althing_protocol::{Cause, Error, ProgramId, PublicKey, RequiredGrant, Result, limits, v1};
 use althing_state::{Key, Page, Range, Scope, StateError, Value, View, decode_semantics};
+use imbl::OrdMap;
 use prost::Message;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-    sync::Arc,
-};
+use std::{collections::BTreeSet, fmt, sync::Arc};
 
-/// The key of the table's version, which changes with every grant, revocation, role and switch.
+/// The key of the table's version, which changes with every grant, revocation, role, device and switch.
 const VERSION: &[u8] = b"grants";
 
 /// Maximum path length shown in an error. Long enough for any actor id.
@@ -98,7 +100,7 @@ impl<'a> From<&'a PublicKey> for Subject<'a> {
 }
 
 /// A grant with its id.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 struct Held {
     id: u64,
     grant: v1::Grant,
@@ -110,15 +112,25 @@ impl Held {
     }
 }
 
-/// All grants and roles of one state, indexed by subject.
-#[derive(Clone, Debug, Default)]
+/// The grants of one subject, by rising id.
+type Holdings = Arc<Vec<Arc<Held>>>;
+
+fn each<'a>(lists: impl IntoIterator<Item = &'a Holdings>) -> impl Iterator<Item = &'a Held> {
+    lists.into_iter().flat_map(|list| list.iter().map(Arc::as_ref))
+}
+
+/// All grants, roles and devices of one state, indexed by subject. A clone shares its parts, so a change copies little.
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct GrantTable {
-    by_key: BTreeMap<PublicKey, Vec<Held>>,
-    by_role: BTreeMap<String, Vec<Held>>,
-    by_program: BTreeMap<String, Vec<Held>>,
-    to_any: Vec<Held>,
-    exclusive: Vec<Held>,
-    roles: BTreeMap<PublicKey, BTreeSet<String>>,
+    by_key: OrdMap<PublicKey, Holdings>,
+    by_role: OrdMap<String, Holdings>,
+    by_program: OrdMap<String, Holdings>,
+    to_any: Holdings,
+    exclusive: Holdings,
+    roles: OrdMap<PublicKey, Arc<BTreeSet<String>>>,
+    devices: OrdMap<PublicKey, Arc<v1::Device>>,
+    pub(crate) grant_count: usize,
+    pub(crate) membership_count: usize,
     /// The active semantics version. Cached here to save a read, since intake and apply load the table for every entry.
     semantics: u32,
 }
@@ -128,21 +140,65 @@ impl GrantTable {
         let semantics = decode_semantics(state.read(&Key::semantics())?.as_deref())?;
         let mut table = Self { semantics, ..Self::default() };
         for (key, bytes) in state.pairs(keyspace::GRANT, b"", usize::MAX)? {
-            let grant: v1::Grant = decode_stored("grant", &bytes)?;
-            if grant.exclusive {
-                table.exclusive.push(Held { id: id_of(&key), grant: grant.clone() });
-            }
-            table.list_for(&grant.subject)?.push(Held { id: id_of(&key), grant });
+            table.add(id_of(&key), decode_stored("grant", &bytes)?)?;
         }
         for (key, _) in state.pairs(keyspace::ROLE, b"", usize::MAX)? {
             let (role, member) = split_role(&key)?;
-            table.roles.entry(member).or_default().insert(role);
+            table.add_role(member, role);
+        }
+        for (_, bytes) in state.pairs(keyspace::DEVICE, b"", usize::MAX)? {
+            table.set_device(decode_stored("device", &bytes)?)?;
         }
         Ok(table)
     }
 
+    /// Adds a grant whose id is higher than all others.
+    pub(crate) fn add(&mut self, id: u64, grant: v1::Grant) -> Result<(), Halt> {
+        let held = Arc::new(Held { id, grant });
+        if held.grant.exclusive {
+            Arc::make_mut(&mut self.exclusive).push(Arc::clone(&held));
+        }
+        Arc::make_mut(self.list_for(&held.grant.subject)?).push(held);
+        self.grant_count += 1;
+        Ok(())
+    }
+
+    pub(crate) fn revoke(&mut self, id: u64, grant: &v1::Grant) -> Result<(), Halt> {
+        if grant.exclusive {
+            Arc::make_mut(&mut self.exclusive).retain(|held| held.id != id);
+        }
+        let list = Arc::make_mut(self.list_for(&grant.subject)?);
+        list.retain(|held| held.id != id);
+        if list.is_empty() {
+            match grant.subject.split_once(':') {
+                Some(("key", key)) => {
+                    key.parse().ok().and_then(|key: PublicKey| self.by_key.remove(&key))
+                }
+                Some(("role", role)) => self.by_role.remove(role),
+                Some((_, id)) => self.by_program.remove(id),
+                None => None,
+            };
+        }
+        self.grant_count -= 1;
+        Ok(())
+    }
+
+    pub(crate) fn add_role(&mut self, member: PublicKey, role: String) {
+        Arc::make_mut(self.roles.entry(member).or_default()).insert(role);
+        self.membership_count += 1;
+    }
+
+    pub(crate) fn remove_role(&mut self, member: PublicKey, role: &str) {
+        let roles = Arc::make_mut(self.roles.entry(member).or_default());
+        roles.remove(role);
+        if roles.is_empty() {
+            self.roles.remove(&member);
+        }
+        self.membership_count -= 1;
+    }
+
     /// Returns the grant list for `subject`. Stored subjects have already passed [`check_subject`].
-    fn list_for(&mut self, subject: &str) -> Result<&mut Vec<Held>, Halt> {
+    fn list_for(&mut self, subject: &str) -> Result<&mut Holdings, Halt> {
         let malformed = || Halt::new(format!("state: subject {subject:?} of a grant is malformed"));
         Ok(match subject.split_once(':') {
             Some(("key", key)) => {
@@ -239,7 +295,7 @@ impl GrantTable {
     }
 
     fn reserving(&self, need: &RequiredGrant, now_us: u64) -> impl Iterator<Item = &Held> {
-        self.exclusive.iter().filter(move |held| held.reaches(need, now_us))
+        each(Some(&self.exclusive)).filter(move |held| held.reaches(need, now_us))
     }
 
     /// Whether anything at all is granted to `key`.
@@ -249,7 +305,7 @@ impl GrantTable {
 
     /// The roles of `key`.
     pub fn roles(&self, key: &PublicKey) -> impl Iterator<Item = &str> {
-        self.roles.get(key).into_iter().flatten().map(String::as_str)
+        self.roles.get(key).into_iter().flat_map(|roles| roles.iter()).map(String::as_str)
     }
 
     /// All keys with a role that begins with `prefix`, by role.
@@ -270,16 +326,19 @@ impl GrantTable {
             Subject::Key(key) => (self.by_key.get(key), self.roles.get(key)),
             Subject::Program(program) => (self.by_program.get(program), None),
         };
-        let of_roles = roles.into_iter().flatten().filter_map(|role| self.by_role.get(role));
-        own.into_iter().chain([&self.to_any]).chain(of_roles).flatten()
+        let of_roles = roles.into_iter().flat_map(|roles| roles.iter());
+        let of_roles = of_roles.filter_map(|role| self.by_role.get(role));
+        each(own.into_iter().chain([&self.to_any]).chain(of_roles))
     }
 
-    /// Whether some key holds a permanent grant of `sys/grant`, directly or through a role.
+    /// Whether some key holds a permanent grant of `sys/grant`, directly or through a role, and has a device to use it.
     pub(crate) fn has_grantor(&self) -> bool {
         let need = RequiredGrant::new(althing_protocol::SYS, "grant");
-        let lasting = |held: &Held| held.grant.expires_us == 0 && held.grant.covers(&need);
-        let is_held = |role: &str| self.roles.values().any(|roles| roles.contains(role));
-        self.by_key.values().flatten().any(lasting)
+        let lasting = |held: &Arc<Held>| held.grant.expires_us == 0 && held.grant.covers(&need);
+        let is_held = |role: &str| {
+            self.roles.iter().any(|(key, roles)| roles.contains(role) && self.can_sign(key))
+        };
+        self.by_key.iter().any(|(key, grants)| grants.iter().any(lasting) && self.can_sign(key))
             || self.by_role.iter().any(|(role, grants)| grants.iter().any(lasting) && is_held(role))
     }
 }
@@ -378,22 +437,12 @@ pub(crate) fn is_touched(scope: &Scope) -> bool {
 }
 
 /// Marks the table as changed by `change`. The new version identifies the new content.
-pub(crate) fn touch(scope: &mut Scope, change: &[u8]) -> Result<(), crate::Fault> {
-    cached::touch(scope, version_key(), change).map(drop)
+pub(crate) fn touch(scope: &mut Scope, change: &[u8]) -> Result<Versions, crate::Fault> {
+    cached::touch(scope, version_key(), change)
 }
 
 fn version_key() -> Key {
     Key::new(keyspace::META, VERSION)
-}
-
-/// Caches the most recently used table.
-#[derive(Debug, Default)]
-pub(crate) struct GrantCache(Cached<GrantTable>);
-
-impl GrantCache {
-    pub(crate) fn get(&self, state: &impl Read) -> Result<Arc<GrantTable>, Halt> {
-        self.0.get(state, &version_key(), GrantTable::load)
-    }
 }
 
 #[cfg(test)]

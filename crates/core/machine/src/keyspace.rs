@@ -13,6 +13,8 @@ pub(crate) const DECIDED: &str = "sys.decided";
 pub(crate) const GRANT: &str = "sys.grant";
 /// role ‖ 0 ‖ key -> nothing.
 pub(crate) const ROLE: &str = "sys.role";
+/// key -> `Device`.
+pub(crate) const DEVICE: &str = "sys.device";
 /// id (8 bytes, big-endian) -> `Member`. Nothing is ever deleted here.
 pub(crate) const MEMBER: &str = "sys.member";
 /// public key of the invitation -> `Invite`.

@@ -47,6 +47,7 @@ mod machine;
 mod members;
 mod native;
 mod natives;
+mod people;
 mod programs;
 mod proposal;
 mod query;

@@ -3,7 +3,7 @@
 use crate::{
     Contents, Halt, Native,
     contract::Contracts,
-    grants::{GrantTable, Read},
+    grants::{GrantTable, Read, check_reach},
     natives::{self, Natives},
     programs,
     semantics::is_switch,
@@ -71,7 +71,7 @@ pub(crate) enum Verdict {
 }
 
 impl Machine {
-    /// Creates a machine with `sys`, `actor`, capsules, jobs, leases, and the given extra families of `sys` methods.
+    /// Creates a machine with `sys`, `actor`, capsules, jobs, leases, people, and the given extra families of `sys` methods.
     ///
     /// # Panics
     /// When a family's id is taken or malformed, or a family claims to exist in the first semantics version.
@@ -109,7 +109,7 @@ impl Machine {
         )))
     }
 
-    /// Checks the session, then grants and ownership, then the route. Calls `granted` with the id of each grant used.
+    /// Checks the session, then the device, grants and ownership, then the route. Calls `granted` with the id of each grant used.
     pub(crate) fn verdict(
         &self,
         state: &impl Read,
@@ -118,7 +118,8 @@ impl Machine {
         mut granted: impl FnMut(u64),
     ) -> Result<Verdict, Halt> {
         let Asked { batch, instruction, now_us, .. } = *asked;
-        let author = &batch.author;
+        let device = table.device(&batch.author);
+        let author = &table.person_of(&batch.author);
         if let Some(verdict) = sessions::verdict(state, asked)? {
             return Ok(verdict);
         }
@@ -128,6 +129,10 @@ impl Machine {
                 "session 0 opens sessions and does nothing else: sys/session_open goes there, all \
                  other instructions into an open session",
             )));
+        }
+        if device.is_some_and(|device| !device.is_live(now_us)) {
+            let error = signed_out(&batch.author);
+            return Ok(if opens { Verdict::Unseated(error) } else { Verdict::Refused(error) });
         }
         if opens {
             return Ok(match table.knows(author, now_us) {
@@ -141,6 +146,9 @@ impl Machine {
             Err(error) => return Ok(Verdict::Refused(error)),
         };
         for need in &needs {
+            if let Some(Err(error)) = device.map(|device| check_reach(device, need)) {
+                return Ok(Verdict::Refused(error));
+            }
             match table.granting_id(author, need, now_us) {
                 Ok(id) => granted(id),
                 Err(error) => return Ok(Verdict::Refused(error)),
@@ -189,6 +197,10 @@ impl Machine {
 
 fn is_session_open(instruction: &v1::Instruction) -> bool {
     instruction.program_id == althing_protocol::SYS && instruction.method == "session_open"
+}
+
+fn signed_out(device: &althing_protocol::PublicKey) -> Error {
+    Error::denied(format!("device {device}: has been signed out; sign in again with a code"))
 }
 
 fn stranger(author: &althing_protocol::PublicKey) -> Error {

@@ -1,7 +1,8 @@
 //! Looks up native programs by semantics version.
 
 use crate::{
-    Images, Native, actor::Actor, capsules::Capsules, jobs::Jobs, leases::Leases, sys::Sys,
+    Images, Native, actor::Actor, capsules::Capsules, jobs::Jobs, leases::Leases, people::People,
+    sys::Sys,
 };
 use althing_protocol::{ACTOR, ProgramId, RealmId, SEMANTICS_FIRST, SYS, v1};
 use std::sync::Arc;
@@ -22,7 +23,12 @@ impl Natives {
         images: Arc<dyn Images>,
         mut families: Vec<Box<dyn Native>>,
     ) -> Self {
-        families.extend([Box::new(Capsules) as _, Box::new(Jobs) as _, Box::new(Leases) as _]);
+        families.extend([
+            Box::new(Capsules) as _,
+            Box::new(Jobs) as _,
+            Box::new(Leases) as _,
+            Box::new(People) as _,
+        ]);
         families.sort_by_key(|family| family.id());
         let mut taken = PROGRAMS.to_vec();
         for family in &families {

@@ -133,13 +133,14 @@ impl Machine {
         if let Err(error) = capsules::check_envelope(batch) {
             return Ok(Err(error));
         }
+        let author = self.grants(view)?.person_of(&batch.author);
         let mut all = Vec::new();
         for instruction in &batch.instructions {
             let v1::Instruction { method, args, .. } = instruction;
             if let Some(native) = self.newest_native(instruction)
                 && native.handling(method).is_prepared
             {
-                match Fault::outcome(native.prerequisites(view, &batch.author, method, args))? {
+                match Fault::outcome(native.prerequisites(view, &author, method, args))? {
                     Ok(more) => all.extend(more),
                     Err(error) => return Ok(Err(error)),
                 }

@@ -87,6 +87,7 @@ impl Machine {
         let context = Context {
             semantics: self.grants(&view)?.semantics(),
             author: caller,
+            signer: caller,
             index: view.applied().index,
             position: 0,
             timestamp_us: view.applied().timestamp_us,

@@ -3,7 +3,11 @@
 //! The reader validates the length first and then allocates as bytes arrive, so its memory use is proportional to what
 //! the peer has actually sent. The reader and writer are cancel safe.
 
-use crate::{limits, traffic::Traffic};
+use crate::{
+    limits,
+    pace::Lane,
+    traffic::{Progress, Traffic},
+};
 use althing_protocol::{Cause, Error, v1};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use prost::Message;
@@ -60,11 +64,12 @@ pub(crate) struct Reader<R> {
     io: R,
     buffer: BytesMut,
     traffic: Arc<Traffic>,
+    pub(crate) progress: Progress,
 }
 
 impl<R: AsyncRead + Unpin> Reader<R> {
     pub(crate) fn new(io: R, traffic: Arc<Traffic>) -> Self {
-        Self { io, buffer: BytesMut::new(), traffic }
+        Self { io, buffer: BytesMut::new(), traffic, progress: Progress::default() }
     }
 
     /// Peeks at the head of the next frame. It stays the same until `body` takes the frame.
@@ -104,8 +109,9 @@ impl<R: AsyncRead + Unpin> Reader<R> {
                 self.buffer.reserve((len - arrived).min(READ_BYTES.max(GROWTH_MAX * arrived)));
             }
             // The stream adapter zeroes the whole buffer that it is given, on every read.
-            if self.io.read_buf(&mut (&mut self.buffer).limit(READ_BYTES)).await? == 0 {
-                return Err(FrameError::Cut);
+            match self.io.read_buf(&mut (&mut self.buffer).limit(READ_BYTES)).await? {
+                0 => return Err(FrameError::Cut),
+                count => self.progress.add(count),
             }
         }
         Ok(())
@@ -117,12 +123,24 @@ pub(crate) struct Writer<W> {
     buffer: BytesMut,
     /// The remainder of a large body, sent after the buffer.
     rest: Bytes,
+    /// How many of the waiting bytes the lane has admitted.
+    admitted: usize,
     traffic: Arc<Traffic>,
+    pub(crate) lane: Option<Lane>,
+    pub(crate) progress: Progress,
 }
 
 impl<W: AsyncWrite + Unpin> Writer<W> {
     pub(crate) fn new(io: W, traffic: Arc<Traffic>) -> Self {
-        Self { io, buffer: BytesMut::new(), rest: Bytes::new(), traffic }
+        Self {
+            io,
+            buffer: BytesMut::new(),
+            rest: Bytes::new(),
+            admitted: 0,
+            traffic,
+            lane: None,
+            progress: Progress::default(),
+        }
     }
 
     /// Adds a frame to the buffer. The caller must have checked its length.
@@ -141,8 +159,22 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
 
     /// Sends the buffer. If the future is dropped, the next call resumes.
     pub(crate) async fn flush(&mut self) -> Result<(), FrameError> {
-        self.io.write_all_buf(&mut self.buffer).await?;
-        self.io.write_all_buf(&mut self.rest).await?;
+        while let waiting @ 1.. = self.buffer.len() + self.rest.len() {
+            if self.admitted == 0 {
+                self.admitted = match &self.lane {
+                    Some(lane) => lane.admit(waiting).await,
+                    None => waiting,
+                };
+            }
+            let mut piece = Buf::chain(&mut self.buffer, &mut self.rest).take(self.admitted);
+            let written = self.io.write(piece.chunk()).await?;
+            if written == 0 {
+                return Err(FrameError::Cut);
+            }
+            piece.advance(written);
+            self.admitted -= written;
+            self.progress.add(written);
+        }
         // An empty slice would keep the body's allocation alive.
         self.rest = Bytes::new();
         if self.buffer.capacity() > READ_BYTES {
@@ -165,7 +197,7 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
     }
 }
 
-/// An extra field appended to [`v1::Failure`] in a frame. Older releases ignore it.
+/// An extra field appended to [`v1::Failure`] in a frame.
 #[derive(Clone, PartialEq, Message)]
 struct FailureCause {
     #[prost(string, optional, tag = "4")]

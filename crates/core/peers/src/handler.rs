@@ -40,6 +40,11 @@ pub trait Handler: Send + Sync + 'static {
         false
     }
 
+    /// Returns whether `kind` carries bulk data, which yields to all other kinds on a busy connection.
+    fn is_bulk(&self, _kind: Kind) -> bool {
+        false
+    }
+
     /// Answers a call. The future is dropped when the caller's deadline passes or its connection ends, so spawn any
     /// work that must finish.
     fn call(

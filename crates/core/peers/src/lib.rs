@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! call, pipe         frames: length, tag, body                      frame, pipe, serve
+//! pace               large frames yield to small ones               pace, pings
 //! streams            yamux, a window each                           link, wire
 //! one connection     dialling, greeting, backoff                    table, dial, accept, greeting
 //! TLS 1.3            both sides prove their node's ed25519 key      tls
@@ -26,7 +27,9 @@ mod header;
 pub mod limits;
 mod link;
 mod notices;
+mod pace;
 mod peers;
+mod pings;
 mod pipe;
 mod pulse;
 mod serve;
@@ -38,6 +41,7 @@ mod traffic;
 mod wire;
 
 pub use handler::{Handler, Kind, PeerRole};
+pub use pace::LinkQuality;
 pub use peers::{Peer, Peers};
 pub use pipe::{Pipe, PipeReceiver, PipeSender};
-pub use traffic::PeerStats;
+pub use traffic::{PeerStats, Progress};

@@ -37,14 +37,16 @@ pub const CALL_BYTES_MAX: usize = 64 << 20;
 /// Bodies up to this size do not count towards [`CALL_BYTES_MAX`], so bulk data cannot delay a heartbeat.
 pub const SMALL_CALL_BYTES_MAX: usize = 64 << 10;
 
-/// Timeout for dialling and authenticating, including name lookup.
-pub const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
+/// Timeout for dialling and authenticating, including name lookup. That takes three round trips.
+pub const HANDSHAKE_MAX: Duration = Duration::from_secs(8);
 /// Timeout for receiving a new stream's header.
 pub const HEADER_MAX: Duration = Duration::from_secs(5);
 /// The timeout for receiving the body of a call, and for sending its answer.
 pub const BODY_MAX: Duration = Duration::from_secs(60);
 /// The cap on a call's deadline. Use a pipe to wait longer.
 pub const DEADLINE_MAX: Duration = Duration::from_secs(3_600);
+/// A call's deadline is extended by this many round trips: its own, and those that the peer may need to answer it.
+pub const DEADLINE_ROUND_TRIPS: u32 = 3;
 /// Interval between keepalive pings from each side.
 pub const PING_INTERVAL: Duration = Duration::from_secs(1);
 /// A connection is dead after this time without a byte from the peer.

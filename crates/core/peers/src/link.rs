@@ -1,12 +1,13 @@
 //! One connection: its peer, its streams, and the task that drives it.
 //!
-//! The first stream carries pings: a byte from each side every [`limits::PING_INTERVAL`]. So silence for
-//! [`limits::SILENCE_MAX`] means that the connection is dead. All other streams are calls and pipes.
+//! The first stream carries [`pings`]. All other streams are calls and pipes.
 
 use crate::{
     Handler, Peer, PeerRole,
     frame::{PIECE_BYTES, Reader, Writer},
     limits,
+    pace::{Lane, Pace},
+    pings,
     pulse::Pulse,
     source::Source,
     tls::TlsStream,
@@ -22,7 +23,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::{
-    io::{AsyncWriteExt, ReadHalf, WriteHalf},
+    io::{ReadHalf, WriteHalf},
     sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot},
     time::{MissedTickBehavior, interval, timeout},
 };
@@ -53,6 +54,7 @@ pub(crate) struct Link {
     pub(crate) since: Instant,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) pulse: Arc<Pulse>,
+    pub(crate) pace: Arc<Pace>,
     /// Cancelled when the connection closes. Cancel it to close the connection.
     pub(crate) over: CancellationToken,
     /// Limits the bytes of call bodies that we buffer for this peer.
@@ -93,6 +95,7 @@ impl Link {
             since: Instant::now(),
             traffic,
             pulse,
+            pace: Arc::default(),
             over,
             bodies: Arc::new(Semaphore::new(limits::CALL_BYTES_MAX)),
             reason: OnceLock::new(),
@@ -148,8 +151,14 @@ impl Link {
     fn channel(&self, stream: yamux::Stream, slot: OwnedSemaphorePermit) -> Channel {
         let (read, write) = tokio::io::split(stream.compat());
         let reader = Reader::new(read, self.traffic.clone());
-        let writer = Writer::new(write, self.traffic.clone());
+        let mut writer = Writer::new(write, self.traffic.clone());
+        writer.progress = reader.progress.clone();
         Channel { reader, writer, slot }
+    }
+
+    /// A place in this connection's pace, for a stream's writer.
+    pub(crate) fn lane(&self, is_bulk: bool) -> Lane {
+        Lane { pace: Arc::clone(&self.pace), is_bulk }
     }
 
     /// Runs the connection until it ends. Its receive windows grow by at most `growth` bytes. `opened` gets every
@@ -174,7 +183,7 @@ impl Link {
             biased;
             () = self.over.cancelled() => "this node closed it".to_owned(),
             reason = poll_fn(|cx| driver.poll(cx)) => reason,
-            reason = keep_alive(first_stream) => reason,
+            reason = pings::exchange(first_stream, &self.pace) => reason,
             reason = self.watch(idle_max) => reason,
         };
         let reason = self.reason.get_or_init(|| reason);
@@ -212,28 +221,6 @@ impl Link {
             }
         }
     }
-}
-
-/// Sends pings on the first stream, and discards the peer's. Returns when the stream ends.
-async fn keep_alive(stream: oneshot::Receiver<yamux::Stream>) -> String {
-    let Ok(Ok(stream)) = timeout(limits::HEADER_MAX, stream).await else {
-        return "it did not open a heartbeat stream".to_owned();
-    };
-    let (mut read, mut write) = tokio::io::split(stream.compat());
-    let ping = async {
-        let mut ticks = interval(limits::PING_INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        ticks.tick().await;
-        while write.write_all(&[0]).await.is_ok() {
-            ticks.tick().await;
-        }
-    };
-    let mut nowhere = tokio::io::sink();
-    tokio::select! {
-        () = ping => {}
-        _ = tokio::io::copy(&mut read, &mut nowhere) => {}
-    }
-    "it closed the connection".to_owned()
 }
 
 fn multiplex(outlet: Outlet, dialled: bool, growth: usize) -> yamux::Connection<Outlet> {

@@ -1,7 +1,7 @@
 //! The public handle for calls and pipes to peers.
 
 use crate::{
-    Handler, Kind, PeerStats, Pipe, accept,
+    Handler, Kind, LinkQuality, PeerStats, Pipe, accept,
     dial::{connect, unreachable},
     frame::{FrameError, Tag, check_len, decode_failure},
     handler::RejectAll,
@@ -107,8 +107,8 @@ impl Peers {
         link.map_err(|_| unreachable(to, &format!("no connection in {deadline:?}")))?.map(drop)
     }
 
-    /// Calls `to` and waits for the response until `deadline`, capped at one hour. After any failure other than a
-    /// rejection by the peer, the call may or may not have taken effect.
+    /// Calls `to` and waits for the response until `deadline`, capped at one hour, and longer on a slow link. After any
+    /// failure other than a rejection by the peer, the call may or may not have taken effect.
     ///
     /// # Errors
     /// `unavailable` when the peer was not reached or did not answer, or the error of the peer's handler.
@@ -155,6 +155,9 @@ impl Peers {
         let opened = timeout_at(until.into(), self.open(to, header.kind, until)).await;
         let (link, mut channel) =
             opened.map_err(|_| late("no connection, or no free stream on it,"))??;
+        let travel = link.pace.quality().map(|it| it.slow_round_trip).unwrap_or_default();
+        let until = until + limits::DEADLINE_ROUND_TRIPS * travel;
+        channel.writer.lane = Some(link.lane(self.shared.handler.is_bulk(header.kind)));
         channel.writer.put(Tag::Data, &header.encode());
         if let Some(body) = &body {
             channel.writer.put(Tag::Data, body);
@@ -197,7 +200,12 @@ impl Peers {
 
     /// When the current connection with `key` began, if there is one.
     pub fn connected_since(&self, key: &PublicKey) -> Option<Instant> {
-        self.shared.table.lock().connected_since(key)
+        Some(self.shared.table.lock().connection(key)?.since)
+    }
+
+    /// The quality of the connection with `key`, once it has been measured.
+    pub fn quality(&self, key: &PublicKey) -> Option<LinkQuality> {
+        self.shared.table.lock().connection(key)?.pace.quality()
     }
 
     /// Whether a second machine with `key` keeps trying to connect while the first is connected.

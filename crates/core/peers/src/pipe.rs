@@ -1,6 +1,7 @@
 //! Ordered, bidirectional frame streams.
 
 use crate::{
+    Progress,
     frame::{FrameError, Tag, check_len, decode_failure, encode_failure},
     link::{Channel, Link, StreamReader, StreamWriter},
 };
@@ -72,6 +73,11 @@ impl Pipe {
     /// The key of the peer.
     pub fn peer(&self) -> PublicKey {
         self.sender.resources.link.key
+    }
+
+    /// Follows the bytes that move in either direction.
+    pub fn progress(&self) -> Progress {
+        self.receiver.reader.progress.clone()
     }
 
     /// See [`PipeSender::send`].

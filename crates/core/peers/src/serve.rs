@@ -52,6 +52,7 @@ pub(crate) async fn serve(shared: Arc<Shared>, link: Arc<Link>, mut channel: Cha
         return;
     }
     let handler = shared.handler.clone();
+    channel.writer.lane = Some(link.lane(handler.is_bulk(kind)));
     match header.form {
         Form::Call => {
             let over = link.over.clone();

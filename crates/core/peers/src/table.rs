@@ -249,9 +249,9 @@ impl Table {
         }
     }
 
-    pub(crate) fn connected_since(&self, key: &PublicKey) -> Option<Instant> {
+    pub(crate) fn connection(&self, key: &PublicKey) -> Option<&Link> {
         match &self.slots.get(key)?.state {
-            State::Connected(link) => Some(link.since),
+            State::Connected(link) => Some(link),
             State::Idle | State::Dialling(_) => None,
         }
     }

@@ -87,7 +87,7 @@ impl Identity {
     }
 }
 
-/// The suites that this machine offers, the fastest first. An older node offers only ChaCha20.
+/// The suites that this machine offers, the fastest first.
 fn suites() -> Vec<rustls::SupportedCipherSuite> {
     #[cfg(target_arch = "x86_64")]
     let has_aes = std::arch::is_x86_feature_detected!("aes");

@@ -1,7 +1,10 @@
 //! Traffic counters for each peer.
 
 use althing_protocol::PublicKey;
-use std::sync::atomic::AtomicU64;
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering::Relaxed},
+};
 
 /// Counters of one peer, over all its connections.
 #[derive(Debug, Default)]
@@ -10,6 +13,21 @@ pub(crate) struct Traffic {
     pub(crate) frames_out: AtomicU64,
     pub(crate) connections: AtomicU64,
     pub(crate) failures: AtomicU64,
+}
+
+/// Counts the bytes that one stream has sent and received, so that its user can tell a slow peer from a stalled one.
+#[derive(Clone, Debug, Default)]
+pub struct Progress(Arc<AtomicU64>);
+
+impl Progress {
+    /// The bytes so far.
+    pub fn bytes(&self) -> u64 {
+        self.0.load(Relaxed)
+    }
+
+    pub(crate) fn add(&self, bytes: usize) {
+        self.0.fetch_add(bytes as u64, Relaxed);
+    }
 }
 
 /// Connection status and traffic counters for one peer.

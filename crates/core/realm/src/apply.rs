@@ -36,6 +36,7 @@ use tokio::sync::oneshot;
 
 /// How often an idle apply thread checks whether the state should be flushed.
 const IDLE_TICK: Duration = Duration::from_millis(500);
+const IDLE_TICK_AT_REST: Duration = Duration::from_secs(5);
 /// During replay, a batch this large means that more follow. Publishing after each batch would copy part of the map of
 /// recent writes every time, which is a third of the replay cost.
 const REPLAY_BATCH: usize = 32;
@@ -65,8 +66,11 @@ impl Shared {
 /// Main loop of the apply thread. Runs until the log shuts down, then passes unflushed writes to the flusher.
 pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
     IS_APPLY.set(true);
+    let mut tick = IDLE_TICK;
     loop {
-        let next = work.recv_timeout(IDLE_TICK);
+        let next = work.recv_timeout(tick);
+        let is_idle = matches!(next, Err(RecvTimeoutError::Timeout));
+        tick = if is_idle && core.rests() { IDLE_TICK_AT_REST } else { IDLE_TICK };
         let Ok(mut held) = shared.0.lock() else {
             return core.stop.set("apply panicked, which is a bug; see the node's log".to_owned());
         };

@@ -1,10 +1,10 @@
 //! Explains an entry: runs it again on a copy of the state, and reports every step.
 //!
-//! The state before the entry is rebuilt from the log, starting at genesis or at a snapshot of this node. The copy is
-//! stored in a temporary directory. Each result on the way is compared with the recorded one, so a divergence is found
+//! The state before the entry is rebuilt from the log, starting at genesis, a saved snapshot or one of the
+//! [`bases`]. The copy is stored in a temporary directory. Each result on the way is compared with the recorded one, so a divergence is found
 //! where it begins.
 
-use crate::{LogEntry, Realm, halt::internal, tasks::spawn_thread};
+use crate::{LogEntry, Realm, bases, halt::internal, tasks::spawn_thread};
 use althing_blobs::Blobs;
 use althing_machine::{
     Applied as Ran, EntryAt, Explained, Granted, Halt, Images, Machine, genesis_writes,
@@ -183,12 +183,19 @@ impl Base {
 
     /// Finds the latest snapshot before entry `before` that the retained log continues from. Falls back to genesis.
     fn nearest(dir: &Path, first: u64, before: u64, store: &Store) -> Self {
-        let found = fs::read_dir(dir.join("snapshots")).into_iter().flatten().flatten();
+        let folders = ["snapshots", bases::FOLDER].map(|name| fs::read_dir(dir.join(name)));
+        let found = folders.into_iter().flatten().flatten().flatten();
+        // Half-written files are hidden.
+        let found = found.filter(|it| !it.file_name().as_encoded_bytes().starts_with(b"."));
+        let view = store.view();
         let usable = found.filter_map(|found| {
             let header = snapshot::read_header(File::open(found.path()).ok()?).ok()?;
             let index = header.applied.index;
             let fits = index < before && index + 1 >= first && *header.genesis == *store.genesis();
-            fits.then(|| Self { snapshot: Some(found.path()), index })
+            // A snapshot from before a repair may have other results than this node has now.
+            let chains = view.fingerprint(index).ok().flatten();
+            let agrees = chains.is_none_or(|it| it.result_chain == header.applied.result_chain);
+            (fits && agrees).then(|| Self { snapshot: Some(found.path()), index })
         });
         usable.max_by_key(|base| base.index).unwrap_or_default()
     }

@@ -13,6 +13,11 @@ impl Realm {
         self.core.machine.program(view, program).map_err(internal)
     }
 
+    /// Returns the images and managers of all programs. Blocks.
+    pub fn programs(&self, view: &View) -> Result<Vec<v1::ProgramInfo>> {
+        self.core.machine.programs(view).map_err(internal)
+    }
+
     /// Returns a compiled image. Waits for compilation, but not for a fetch from other nodes.
     ///
     /// # Errors

@@ -1,8 +1,8 @@
 //! Periodic maintenance that bounds disk usage and log size.
 
 use crate::{
-    Opening, blocking, compaction::compact, halt::internal, realm::Core, replica::RealmLog,
-    tasks::every, transfer,
+    Opening, bases::Bases, blocking, blocking_with, compaction::compact, halt::internal,
+    realm::Core, replica::RealmLog, transfer, upgrade,
 };
 use althing_blobs::Blobs;
 use althing_machine::Machine;
@@ -16,20 +16,32 @@ use std::{
 
 /// How often to check the disk and the length of the log.
 const TICK: Duration = Duration::from_secs(1);
-/// How often to scan for unused files: blobs and partial snapshots.
+/// How often to scan for unused files: blobs, and partial or expired snapshots.
 const FILES_TICK: Duration = Duration::from_secs(3_600);
 /// Age at which unreferenced blobs are deleted, leaving the uploader time to stage them. Staging resets the age.
 const BLOB_AGE: Duration = Duration::from_secs(7 * 24 * 3_600);
 
 /// Runs periodic maintenance until aborted.
 pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
+    // Side by side, so that a long snapshot does not hide a filling disk.
+    tokio::join!(watch_disk(&core), tidy(Arc::clone(&core), log));
+}
+
+async fn watch_disk(core: &Core) {
+    loop {
+        core.disk.refresh();
+        core.pause(TICK).await;
+    }
+}
+
+async fn tidy(core: Arc<Core>, log: RealmLog) {
     if let Err(error) = crate::compaction::note_new_beginning(&core, &log).await {
         tracing::warn!(%error, "`althing log verify` cannot run until the log is compacted again");
     }
-    let mut ticks = every(TICK);
+    let bases = blocking_with(&core, |core| Ok(Bases::open(&core.options.dir))).await;
+    let Ok(mut bases) = bases else { return };
     let mut files_looked_at = Instant::now();
     loop {
-        ticks.tick().await;
         if files_looked_at.elapsed() >= FILES_TICK {
             files_looked_at = Instant::now();
             let first_kept = log.first_kept();
@@ -37,11 +49,17 @@ pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
             if let Err(error) = removed.await {
                 tracing::warn!(%error, "removing unused files failed");
             }
+            if let Err(error) = blocking_with(&core, upgrade::expire_snapshots).await {
+                tracing::warn!(%error, "removing an expired snapshot failed");
+            }
         }
-        core.disk.refresh();
+        if let Err(error) = bases.tend(&core, &log).await {
+            tracing::warn!(%error, "keeping a snapshot for `althing explain` failed");
+        }
         if let Err(error) = compact(&core, &log).await {
             tracing::warn!(%error, "compaction");
         }
+        core.pause(TICK).await;
     }
 }
 

@@ -1,6 +1,4 @@
 //! Queries for an author's jobs and for worker offers. Grants are not checked.
-//!
-//! A realm at semantics 1 has no jobs, so its counts and lists are empty.
 
 use crate::{Realm, blocking, halt::outcome};
 use althing_machine::{
@@ -30,6 +28,17 @@ impl Realm {
         read(self.view(Freshness::Linearizable).await?, counts).await
     }
 
+    /// The schedules whose jobs run with the rights of `author`.
+    pub async fn job_schedules_of(&self, author: PublicKey) -> Result<Vec<v1::JobSchedule>> {
+        let view = self.view(Freshness::Linearizable).await?;
+        let all = read(view, |tables| Ok(tables.schedules()?)).await?;
+        Ok(all
+            .into_iter()
+            .filter(|row| row.author == author.0)
+            .filter_map(|row| row.schedule)
+            .collect())
+    }
+
     /// The ids of the open jobs of `author`.
     pub async fn open_jobs_of(&self, author: PublicKey) -> Result<Vec<u64>> {
         let view = self.view(Freshness::Linearizable).await?;
@@ -52,7 +61,6 @@ impl Realm {
     /// `not-found` if the job is not in the local state.
     pub async fn is_job_of(&self, key: PublicKey, id: u64) -> Result<bool> {
         let view = self.view(Freshness::Local).await?;
-        self.check_switched("jobs", &view).await?;
         read(view, move |tables| Ok(tables.find(id)?.author == key.0)).await
     }
 }

@@ -27,7 +27,12 @@ fn stored(value: &[u8]) -> Result<Stored> {
 
 /// The value of `key`.
 pub fn get(view: &View, key: &str) -> Result<Option<Stored>> {
-    let found = view.get(&Key::new(SYS, key.as_bytes())).map_err(internal)?;
+    get_binary(view, key.as_bytes())
+}
+
+/// The value of `key`, which need not be text.
+pub fn get_binary(view: &View, key: &[u8]) -> Result<Option<Stored>> {
+    let found = view.get(&Key::new(SYS, key)).map_err(internal)?;
     found.map(|value| stored(&value)).transpose()
 }
 

@@ -4,7 +4,7 @@
 //! log clock then keeps advancing in real time from the last entry. If it paused instead, timers would not fire and
 //! grants would not expire until the system clock caught up.
 
-use crate::{AgeClock, Realm, halt::internal, intake::now_us, trusted_clock};
+use crate::{AgeClock, Realm, halt::internal, intake::now_us, realm::Core, trusted_clock};
 use althing_protocol::{Error, Result};
 use althing_state::Store;
 use parking_lot::Mutex;
@@ -51,8 +51,7 @@ impl Realm {
     /// Returns a lower bound on the current time: the earlier of the log clock and the trusted system time. Used for
     /// age-based deletion, because a system clock may jump ahead. After a restart, it lags until the next entry.
     pub fn earliest_now_us(&self) -> u64 {
-        let trusted_us = self.core.trusted_clock.now_us(&self.core.cluster.other_clocks_us());
-        self.core.clock.0.lock().now_us().min(trusted_us)
+        self.core.earliest_now_us()
     }
 
     /// Like [`earliest_now_us`](Self::earliest_now_us), but for data whose age is measured from a known entry.
@@ -69,6 +68,13 @@ impl Realm {
         let lead_us = accept(&self.core.store, self.clock_lead()?)?;
         self.core.trusted_clock.accept();
         Ok(lead_us)
+    }
+}
+
+impl Core {
+    pub(crate) fn earliest_now_us(&self) -> u64 {
+        let trusted_us = self.trusted_clock.now_us(&self.cluster.other_clocks_us());
+        self.clock.0.lock().now_us().min(trusted_us)
     }
 }
 

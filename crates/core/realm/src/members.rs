@@ -41,7 +41,7 @@ pub struct MemberShown {
     pub id: u64,
     /// The node's public key, in hexadecimal.
     pub key: String,
-    /// `voter` or `learner`.
+    /// `voter`, `standby` or `learner`.
     pub role: String,
     /// The voter with the highest priority becomes the leader, if it is able to.
     pub priority: u32,
@@ -77,7 +77,8 @@ pub struct MemberNow {
     /// The member's reported reason for being unable to lead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfit: Option<String>,
-    /// The machine-readable reason: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`.
+    /// The machine-readable reason: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling`, `slow-link`
+    /// or `other`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfit_cause: Option<String>,
     /// The member's binary version.
@@ -92,7 +93,13 @@ pub struct MemberNow {
     /// How long the member has lagged without progress, in milliseconds. Absent below ten seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stalled_ms: Option<u64>,
-    /// Members that respond to this member's polls. Each member polls the voters. Absent on older releases.
+    /// The round trip between the reporting member and this one, in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round_trip_ms: Option<u64>,
+    /// The rate from the reporting member to this one. Absent unless it has limited a transfer in the last minutes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bytes_per_second: Option<u64>,
+    /// Members that respond to this member's polls. Each member polls the voters.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reaches: Option<Vec<u64>>,
     /// Members that missed this member's last five polls.
@@ -113,7 +120,7 @@ pub struct MemberNow {
 pub struct InviteShown {
     /// The invitation's public key, in hexadecimal. Use it to revoke the invitation.
     pub invite: String,
-    /// Role of the invited machine: `voter` or `learner`.
+    /// Role of the invited machine: `voter`, `standby` or `learner`.
     pub role: String,
     /// Expiry time, in microseconds since the Unix epoch.
     pub expires_us: u64,
@@ -131,6 +138,11 @@ impl Realm {
     /// `internal` when the state cannot be read.
     pub async fn members_now(self: &Arc<Self>) -> Result<MemberList> {
         self.members_in(self.core.store.view(), false).await
+    }
+
+    /// All members that `view` has ever had. Blocks.
+    pub fn all_members(&self, view: &View) -> Result<Vec<v1::Member>> {
+        self.core.machine.members(view).map_err(internal)
     }
 
     /// Lists the members in `view`, with their liveness. Includes former members if `removed` is set.
@@ -183,12 +195,13 @@ fn now(live: &Live, id: u64) -> Option<MemberNow> {
         heard_ms_ago: heard_ms_ago.filter(|_| was_heard),
         silent_ms,
         unfit: unfit.map(|health| health.unfit.clone()),
-        unfit_cause: unfit
-            .map(|health| UnfitCause::received(&health.unfit_cause, &health.unfit).name().into()),
+        unfit_cause: unfit.map(|health| UnfitCause::named(&health.unfit_cause).name().into()),
         version: health.map(|health| health.version.clone()),
         semantics: health.map(|health| health.semantics),
         clock_us: *clock_us,
         stalled_ms: *stalled_ms,
+        round_trip_ms: live.members[&id].round_trip_ms,
+        bytes_per_second: live.members[&id].bytes_per_second,
         reaches: reach.map(|reach| reach.reached.clone()),
         misses: reach.map(|reach| reach.missed.clone()).unwrap_or_default(),
         history: live.members[&id].history(),

@@ -48,6 +48,8 @@ pub struct Options {
     pub handover_after: Duration,
     /// Election timeout. Failover takes about 2.75 times this long.
     pub election_timeout: Duration,
+    /// Whether a recovered node asks the former members if they still run. A drill must not.
+    pub probes_former_members: bool,
     /// Key prefixes to retain, if this node is a light observer.
     pub light: Option<Vec<Vec<u8>>>,
     /// Renders the first diverging entry's trace as JSON for the divergence report. If `None`, the trace is omitted.
@@ -77,6 +79,7 @@ impl Options {
             query_deadline_ms: 5_000,
             handover_after: Duration::from_secs(10),
             election_timeout: Duration::from_millis(250),
+            probes_former_members: true,
             light: None,
             explanation_json: None,
         }

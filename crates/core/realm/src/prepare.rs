@@ -2,10 +2,7 @@
 //!
 //! Native programs declare their [`Prerequisite`]s, and this module satisfies them without any program-specific logic.
 
-use crate::{
-    blocking_with, cluster, halt::internal, realm::Core, supply::quorum_reads,
-    unswitched::check_switched,
-};
+use crate::{blocking_with, cluster, halt::internal, realm::Core, supply::quorum_reads};
 use althing_machine::{Images, Prerequisite};
 use althing_protocol::{Batch, Error, Hash, Kind, Result, v1};
 use std::{
@@ -92,15 +89,5 @@ async fn make_ready(core: &Arc<Core>, hash: &Hash) -> Result<()> {
         core.blobs.touch(&hash).map_err(Error::from)?;
         core.execution.images.here(&hash)
     };
-    let image = blocking_with(core, check).await?;
-    let view = core.store.view();
-    if image.semantics_min() <= view.semantics().map_err(internal)? {
-        return Ok(());
-    }
-    // Suggest the semantics switch here, because the apply-time error text is frozen by the old semantics.
-    let thing = match image.kind() {
-        althing_sandbox::Kind::Placement => format!("image {hash}, a placement program"),
-        _ => format!("image {hash}, which imports `capsules`"),
-    };
-    check_switched(core, &thing, &view).await
+    blocking_with(core, check).await.map(drop)
 }

@@ -84,11 +84,20 @@ impl Realm {
         Ok(each.collect::<Result<Vec<_>>>()?.concat())
     }
 
-    /// The current grants, and the log's current time in microseconds.
+    /// The current grants, and the [time](Self::log_time_us) at which to read them. They say who people and tokens are.
+    /// Whether a request may go on is for its `Context` and for [`crate::access`] to decide.
     pub fn grants(&self) -> Result<(Arc<GrantTable>, u64)> {
         let view = self.core.store.view();
-        let now_us = self.core.clock.now_us().max(view.applied().timestamp_us);
-        Ok((self.core.machine.grants(&view).map_err(internal)?, now_us))
+        Ok((self.core.machine.grants(&view).map_err(internal)?, self.time_us_after(&view)))
+    }
+
+    /// The log's current time, in microseconds since the Unix epoch. Timers and grants follow this clock.
+    pub fn log_time_us(&self) -> u64 {
+        self.time_us_after(&self.core.store.view())
+    }
+
+    fn time_us_after(&self, view: &View) -> u64 {
+        self.core.clock.now_us().max(view.applied().timestamp_us)
     }
 
     /// All grants in `view`, with their ids. Reads the disk.

@@ -15,6 +15,7 @@ use crate::{
     log_clock::LogClock,
     progress::ApplyProgress,
     replica::{LogReplica, RealmLog},
+    rest::Silence,
     trusted_clock::TrustedClock,
     uploads::Uploads,
     verified::Verified,
@@ -57,6 +58,7 @@ pub(crate) struct Core {
     pub(crate) clock: LogClock,
     pub(crate) trusted_clock: TrustedClock,
     pub(crate) progress: ApplyProgress,
+    pub(crate) silence: Silence,
     /// Membership and peer communication.
     pub(crate) cluster: Cluster,
     pub(crate) intake: Intake,
@@ -64,7 +66,7 @@ pub(crate) struct Core {
 
 crate::prove_send_sync! { Core {
     options, genesis, id, store, machine, execution, blobs, verified, observer, stop, flusher, disk,
-    clock, trusted_clock, progress, cluster, intake,
+    clock, trusted_clock, progress, silence, cluster, intake,
 } }
 
 impl Core {
@@ -208,7 +210,7 @@ impl Realm {
     /// Any rejection by the intake; `exhausted` if too much is in flight; `unavailable` if the outcome is unknown, in
     /// which case resending the same envelope is idempotent.
     pub async fn submit(&self, envelope: v1::Envelope) -> Result<Vec<v1::Outcome>> {
-        self.naming_switch(self.core.route(envelope, &Origin::Elsewhere).await).await
+        self.core.route(envelope, &Origin::Elsewhere).await
     }
 
     /// Signs and submits instructions with a caller's locally stored key. Concurrent calls may share an entry. If the
@@ -218,7 +220,7 @@ impl Realm {
         key: &SecretKey,
         instructions: Vec<v1::Instruction>,
     ) -> Result<Vec<v1::Outcome>> {
-        self.naming_switch(self.core.submit_as(key, instructions).await).await
+        self.core.submit_as(key, instructions).await
     }
 
     /// Returns this node's content-addressed blob store.

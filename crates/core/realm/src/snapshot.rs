@@ -16,7 +16,6 @@ use std::{
     fs::{self, File},
     io::BufWriter,
     path::Path,
-    sync::Arc,
 };
 use tempfile::{NamedTempFile, PersistError};
 
@@ -109,23 +108,6 @@ impl Realm {
     }
 }
 
-/// Saves the snapshot `before-semantics-N`, overwriting any left by an interrupted switch.
-pub(crate) async fn save_before_switch(core: &Arc<Core>, to: u32) -> Result<()> {
-    let save = move |core: &Core| {
-        let held = core.flusher.hold_to_save(&core.store);
-        // If the switch already happened, keep its snapshot, which is the only way to roll back.
-        if held.view.semantics().map_err(internal)? >= to {
-            return Ok(());
-        }
-        let dir = core.options.dir.join("snapshots");
-        let path = dir.join(format!("before-semantics-{to}.snapshot"));
-        let made = fs::create_dir_all(&dir).and_then(|()| sync(&core.options.dir));
-        made.map_err(|error| unsaved(&path, &error))?;
-        save(&held.view, &path, |temp| temp.persist(&path)).map(drop)
-    };
-    blocking_with(core, save).await
-}
-
 /// Writes `view` to a temporary file next to `path`, then calls `rename` to persist it.
 pub(crate) fn save(
     view: &View,
@@ -148,7 +130,7 @@ pub(crate) fn save(
     Ok(RestoredSnapshot::new(&header))
 }
 
-fn unsaved(path: &Path, error: &dyn std::fmt::Display) -> Error {
+pub(crate) fn unsaved(path: &Path, error: &dyn std::fmt::Display) -> Error {
     Error::unavailable(format!("snapshot {}: {error}", path.display()))
 }
 
@@ -239,7 +221,7 @@ fn open(file: &Path) -> Result<File> {
     File::open(file).map_err(|e| Error::not_found(format!("{}: {e}", file.display())))
 }
 
-fn read_header(file: &Path) -> Result<snapshot::Header> {
+pub(crate) fn read_header(file: &Path) -> Result<snapshot::Header> {
     snapshot::read_header(open(file)?).map_err(|e| broken(file, &e))
 }
 
@@ -278,6 +260,6 @@ fn copy_dir(from: &Path, to: &Path) -> std::io::Result<()> {
 }
 
 /// Syncs a directory so that its entries survive a power loss.
-fn sync(dir: &Path) -> std::io::Result<()> {
+pub(crate) fn sync(dir: &Path) -> std::io::Result<()> {
     File::open(dir)?.sync_all()
 }

@@ -18,6 +18,7 @@ use crate::{
     proposer::{self, Proposal},
     realm::{Core, Realm, Running, state_path},
     replica::{LogReplica, RealmLog},
+    rest::Silence,
     snapshot,
     supply::NodeContents,
     tasks::spawn_thread,
@@ -101,6 +102,7 @@ impl Opening {
             false => applied.index,
         };
         let core = Core {
+            silence: Silence::default(),
             genesis,
             id,
             machine,

@@ -68,10 +68,8 @@ pub struct Status {
     pub timestamp_us: u64,
     /// The log's clock now, in microseconds since the Unix epoch. Timers, grants and invitations follow
     /// it.
-    #[serde(default)] // An older node lacks the field.
     pub clock_us: u64,
     /// How far the log's clock is ahead of this machine's clock, in microseconds. 0 if it is not.
-    #[serde(default)] // An older node lacks the field.
     pub clock_ahead_us: u64,
     /// Entry chain hash at `index`.
     pub entry_chain: String,

@@ -22,6 +22,8 @@ pub(crate) enum Unfit {
     AwaitsContents(String),
     /// The clock disagrees with the majority. Holds a description.
     WrongClock(String),
+    /// Another voter reaches a majority much faster.
+    SlowLink,
 }
 
 impl Unfit {
@@ -33,11 +35,11 @@ impl Unfit {
             Self::Compiling(_) => UnfitCause::Compiling,
             Self::WentBack | Self::Waiting(_) | Self::AwaitsContents(_) => UnfitCause::Other,
             Self::WrongClock(_) => UnfitCause::WrongClock,
+            Self::SlowLink => UnfitCause::SlowLink,
         }
     }
 }
 
-/// Members on earlier releases get only this text, and search it for a keyword.
 impl fmt::Display for Unfit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -46,31 +48,12 @@ impl fmt::Display for Unfit {
             Self::Waiting(Doubt::Copied) => f.write_str("its data directory was copied"),
             Self::Waiting(Doubt::LongOff) => f.write_str("its data is more than a day old"),
             Self::DiskLow => f.write_str("too little of its disk is free"),
+            Self::SlowLink => f.write_str("its link is slow"),
             Self::AwaitsImage(hash) => write!(f, "it waits for image {hash}"),
             Self::Compiling(hash) => write!(f, "it compiles image {hash}"),
             Self::AwaitsContents(description) | Self::WrongClock(description) => {
                 f.write_str(description)
             }
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use althing_protocol::released;
-
-    #[test]
-    fn older_releases_can_parse_the_cause_from_the_message() {
-        let hash = Hash([7; 32]);
-        let reasons = [
-            Unfit::Stopped("the disk failed".into()),
-            Unfit::DiskLow,
-            Unfit::AwaitsImage(hash),
-            Unfit::Compiling(hash),
-        ];
-        for unfit in reasons {
-            assert_eq!(released::unfit_cause(&unfit.to_string()), unfit.cause());
         }
     }
 }

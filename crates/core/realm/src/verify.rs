@@ -51,7 +51,7 @@ pub struct Verified {
     /// Members whose chain hashes match this node's.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub same_as: Vec<u64>,
-    /// The other members that could not be compared: they are offline, catching up, or of an older release.
+    /// The other members that could not be compared: they are offline or catching up.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_compared: Vec<u64>,
 }

@@ -69,8 +69,8 @@ impl StateSum {
             return None;
         }
         let mut sum = Self::empty();
-        for (element, pair) in sum.0.0.iter_mut().zip(bytes.chunks_exact(2)) {
-            *element = u16::from_le_bytes([pair[0], pair[1]]);
+        for (element, pair) in sum.0.0.iter_mut().zip(bytes.as_chunks().0) {
+            *element = u16::from_le_bytes(*pair);
         }
         Some(sum)
     }

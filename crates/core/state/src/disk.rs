@@ -10,7 +10,7 @@ use crate::{
     tables::{ByIndex, DROPPED, NOTES, RESULTS, STATE, open_optional, read_head, unseal},
 };
 use arc_swap::ArcSwapOption;
-use redb::{ReadOnlyTable, ReadableDatabase, ReadableTableMetadata};
+use redb::{ReadOnlyTable, ReadableDatabase, ReadableTable, ReadableTableMetadata};
 use std::{
     collections::BTreeMap,
     sync::{Arc, PoisonError, RwLock},
@@ -100,7 +100,7 @@ impl Disk {
 
     pub(crate) fn rows(&self, span: &Span) -> Result<Rows> {
         let order = span.order;
-        self.read(|tables| Ok(Rows { range: tables.state.range::<&[u8]>(span.bounds())?, order }))
+        self.read(|tables| Ok(Rows { range: tables.state.range_owned(span.bounds())?, order }))
     }
 
     pub(crate) fn pairs(&self) -> Result<u64> {
@@ -166,7 +166,7 @@ impl Disk {
 
 /// Iterator over a span's on-disk pairs. Keeps the transaction alive.
 pub(crate) struct Rows {
-    range: redb::Range<'static, &'static [u8], &'static [u8]>,
+    range: redb::OwnedRange<&'static [u8], &'static [u8]>,
     order: Order,
 }
 

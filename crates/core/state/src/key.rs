@@ -13,8 +13,8 @@ const INLINE_BYTES: usize = 56;
 ///
 /// A keyspace's name has no zero byte, so a keyspace is a contiguous range, and no key of one
 /// keyspace can be read as a key of another.
-#[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Key(SmallVec<[u8; INLINE_BYTES]>);
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Key(SmallVec<u8, INLINE_BYTES>);
 
 impl Key {
     /// Creates a key in `keyspace`. Its length is only checked on write.
@@ -36,14 +36,16 @@ impl Key {
         let mut bytes = [0; INLINE_BYTES];
         bytes[..name.len()].copy_from_slice(name);
         bytes[name.len() + 1..length].copy_from_slice(key);
-        Self(SmallVec::from_buf_and_len(bytes, length))
+        let mut bytes = SmallVec::from(bytes);
+        bytes.truncate(length);
+        Self(bytes)
     }
 
     /// Parses a stored key, returning `None` if it is malformed.
     pub(crate) fn from_stored(bytes: &[u8]) -> Option<Self> {
         let end = bytes.iter().take(KEYSPACE_BYTES_MAX + 1).position(|b| *b == 0)?;
         let named = end > 0 && std::str::from_utf8(&bytes[..end]).is_ok();
-        named.then(|| Self(SmallVec::from_slice(bytes)))
+        named.then(|| Self(SmallVec::from(bytes)))
     }
 
     /// The keyspace's name.
@@ -78,15 +80,6 @@ pub(crate) fn shown(bytes: &[u8]) -> String {
     match bytes.split_at_checked(64) {
         Some((start, rest)) if !rest.is_empty() => format!("\"{}...\"", start.escape_ascii()),
         _ => format!("\"{}\"", bytes.escape_ascii()),
-    }
-}
-
-/// Implemented manually for speed: `SmallVec` clones byte by byte, and the first write after publishing clones every
-/// key along a path in the map.
-impl Clone for Key {
-    #[inline]
-    fn clone(&self) -> Self {
-        Self(SmallVec::from_slice(&self.0))
     }
 }
 

@@ -57,7 +57,7 @@ pub use flush::{FlushPolicy, Flushed, Flusher};
 pub use key::{KEYSPACE_BYTES_MAX, Key};
 pub use past::Past;
 pub use range::{Order, Range};
-pub use redb::{StorageBackend, backends::InMemoryBackend};
+pub use redb::{BackendError, StorageBackend, backends::InMemoryBackend};
 pub use scope::{Change, Savepoint, Scope};
 pub use semantics::{decode_semantics, encode_semantics};
 pub use store::{Options, Store};

@@ -44,7 +44,7 @@ impl Store {
     /// The values kept for the checkpoint at `index`.
     pub fn checkpoint_get(&self, index: u64) -> Result<Option<CheckpointValues>> {
         self.read_local(|txn| {
-            let row = txn.open_table(CHECKPOINTS)?.get(index)?;
+            let row = txn.open_table(CHECKPOINTS)?.get_owned(index)?;
             row.map(|row| decode_checkpoint(index, row.value())).transpose()
         })
     }
@@ -74,7 +74,7 @@ impl Store {
     /// The blob named `name`.
     pub fn meta_get(&self, name: &str) -> Result<Option<Vec<u8>>> {
         self.read_local(|txn| {
-            let row = txn.open_table(META)?.get(name)?;
+            let row = txn.open_table(META)?.get_owned(name)?;
             row.map(|row| Ok(unseal("meta", name.as_bytes(), row.value())?.to_vec())).transpose()
         })
     }

@@ -9,7 +9,7 @@
 //! | `head` | name (string) | see below | the file's format and realm, and the position of its state |
 //! | `state` | keyspace ‖ 0 ‖ key | value | the replicated pairs: all that the state hash covers |
 //! | `results` | index (u64) | entry chain ‖ result chain ‖ encoded `Result` | outcomes of the entries kept, and the chains after each; local to the node |
-//! | `notes` | index (u64) | any bytes | the realm's note beside a result; local to the node. A file may lack the table, and older programs ignore it |
+//! | `notes` | index (u64) | any bytes | the realm's note beside a result; local to the node. A file may lack the table |
 //! | `dropped` | index (u64) | any bytes | the values that an entry dropped, until the realm has dealt with them; local and optional, as `notes` |
 //! | `checkpoints` | index (u64) | entry chain ‖ result chain ‖ state hash | written by the realm, each in a transaction of its own |
 //! | `meta` | name (string) | any bytes | small node-local values, each written in its own transaction |

@@ -375,14 +375,16 @@ impl Feature for Address {
         self.node.realm.offer_service(probe::TOPIC, Arc::<Self>::downgrade(&self));
         let Some(listener) = &self.listener else { return };
         let location = listener.location.clone();
-        let [follower, keeper, responder, prober] = [(); 4].map(|()| Arc::clone(&self));
-        self.node.spawn("directory", async move { follower.follow().await });
-        self.node.spawn("mDNS", async move { mdns::run(&responder).await });
+        self.node.spawn("directory", &self, async |this| this.follow().await);
+        self.node.spawn("mDNS", &self, async |this| mdns::run(&this).await);
         if !self.node.realm.observes() {
-            self.node.spawn("authority", async move { keeper.keep_records(location).await });
-            self.node.spawn("reachability", async move { probe::run(&prober).await });
+            self.node.spawn("authority", &self, move |this| {
+                let location = location.clone();
+                async move { this.keep_records(location).await }
+            });
+            self.node.spawn("reachability", &self, async |this| probe::run(&this).await);
             if listener.outer_port.is_some() {
-                self.node.spawn("outer address", probe::alone::run(Arc::clone(&self)));
+                self.node.spawn("outer address", &self, probe::alone::run);
             }
         }
     }

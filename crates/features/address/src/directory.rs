@@ -39,7 +39,7 @@ pub struct Member {
     pub key: PublicKey,
     /// `HOST:PORT`.
     pub address: String,
-    /// `None` if the member runs an older version.
+    /// `None` until the member has written its record.
     pub(crate) presence: Option<Presence>,
 }
 
@@ -114,7 +114,7 @@ impl Directory {
     /// Returns the `HOST:PORT` for links. `own` is this node's configured address, which may be a proxy.
     pub(crate) fn address(&self, own: Option<&str>) -> Option<String> {
         let with_port = |name: &String| Some(format!("{name}:{}", self.port()?));
-        let local = Some(&self.names.local).filter(|_| self.members.iter().any(Member::answers));
+        let local = self.members.iter().any(Member::answers).then_some(&self.names.local);
         (self.names.dns.as_ref().and_then(with_port))
             .or_else(|| own.map(str::to_owned))
             .or_else(|| local.and_then(with_port))
@@ -138,7 +138,7 @@ impl Directory {
     pub(crate) fn s3_address(&self) -> Option<String> {
         let mut members = self.members.iter();
         let (member, port) = members.find_map(|it| Some((it, it.presence.as_ref()?.s3_port?)))?;
-        let local = Some(&self.names.local).filter(|_| member.answers());
+        let local = member.answers().then_some(&self.names.local);
         let host = match self.names.dns.as_ref().or(local) {
             Some(name) => name,
             None => member.address.rsplit_once(':')?.0,

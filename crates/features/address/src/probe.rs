@@ -5,9 +5,9 @@ pub(crate) mod peer_port;
 
 use crate::Address;
 use crate::certificates::{is_home, is_within};
-use althing_capsules::OFTEN_OFF;
 use althing_client::{Bytes, Endpoint, Token};
 use althing_context::note_error;
+use althing_protocol::OFTEN_OFF;
 use althing_protocol::{AccessToken, Contact, Error, Result};
 use althing_realm::{PeerService, Realm};
 use futures::future::BoxFuture;

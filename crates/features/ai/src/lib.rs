@@ -31,7 +31,7 @@ pub use prompts::PromptProvider;
 pub use settings::Settings;
 
 use althing_capsules::Capsules;
-use althing_context::{Duty, Feature, NodeContext, RunningNode};
+use althing_context::{Duty, Feature, NodeContext, RunningNode, Runs};
 use althing_ocr::{Ocr, Program, Runner};
 use althing_operations::Operation;
 use althing_outbound::Outbound;
@@ -99,9 +99,7 @@ impl Feature for Ai {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        self.node.clone().spawn("indexing new files", async move {
-            self.node.while_leader(|| index::follow::run(&self)).await;
-        });
+        self.node.repeat("indexing new files", Runs::OnLeader, &self, index::follow::round);
     }
 
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {

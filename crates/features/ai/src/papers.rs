@@ -3,7 +3,7 @@
 use crate::{Ai, api, limits::PAPER_PAGES_MAX};
 use althing_capsules::{FilePath, FolderPath, Found, need};
 use althing_ocr::{OcrPages, limits::CALL_PAGES_MAX};
-use althing_operations::{Context, Operation, Quantifier, Requirement, with};
+use althing_operations::{Context, Operation, Paths, Quantifier, Requirement, with};
 use althing_protocol::{Error, Kind, Result, SYS, without_subject};
 use althing_realm::blocking;
 use althing_vdfs::{
@@ -23,6 +23,7 @@ pub(crate) fn operation(ai: &Arc<Ai>) -> Operation {
         |input: &ReadPapersInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
         with(ai, page),
     )
+    .paths(Paths::of(&["path"]).resumed_at("after"))
     .example(json!({"path": "/papers"}))
 }
 

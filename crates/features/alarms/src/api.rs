@@ -2,7 +2,7 @@
 
 pub use crate::{
     AlarmDetails, AlarmList, AlarmRemoved, AlarmShown, AlarmTrial,
-    input::{Limit, SetInput, number},
+    input::{AlarmSettings, Limit, SensorState, SetInput, number},
     notify::NotifyInput,
     operations::NameInput,
 };

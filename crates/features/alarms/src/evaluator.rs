@@ -1,15 +1,17 @@
-//! Compares the readings of one series with a rule, and decides which changes are sent to the actor.
+//! Compares the readings of one series with a rule, and decides which changes are recorded.
 //!
-//! Each message adds to the actor's history and may trigger a notice, so the evaluator suppresses flapping and gaps
-//! caused by a realm restart. Its state is lost on a leader change, which may delay a message but never duplicates one.
+//! Each change adds to the log and may trigger a notice, so the evaluator suppresses flapping and gaps caused by a realm
+//! restart. Its state is lost on a leader change, which may delay a change but never duplicates one.
 
-use crate::data::{Cause, Condition, Message, Notice, Rule, State, Trouble};
+use crate::notice::Notice;
+use crate::rule::{Cause, Condition, Rule};
+use crate::series::record::{Change, SeriesAlarm, Trouble};
 use crate::series::{Assessment, Now, SeriesObserver};
 use althing_operations::text::on_one_line;
 use althing_readings::Reading;
 
 const MINUTE_MS: u64 = 60_000;
-/// A violation that recurs within this time of a cancelled wait is debounced before it is sent to the actor.
+/// A violation that recurs within this time of a cancelled wait is debounced before it is recorded.
 const RELAPSE_MS: u64 = 10 * MINUTE_MS;
 /// Each repeat firing within this window doubles the delay before the alarm clears.
 const RECENT_MS: u64 = 6 * 60 * MINUTE_MS;
@@ -40,42 +42,49 @@ struct Streak {
 }
 
 impl RuleEvaluator {
-    /// The message to send now to the actor in `state`, if there is one.
+    /// The change to make to `alarm` now, if there is one.
     pub(crate) fn evaluate(
         &mut self,
-        state: &State,
+        alarm: &SeriesAlarm,
         reading: Option<&Reading>,
         now: Now,
-    ) -> Option<Message> {
-        let rule = state.rule.as_ref().filter(|_| !state.removed)?;
+    ) -> Option<Change> {
+        if alarm.removed {
+            return None;
+        }
+        // The firing has the time at which the wait ended, even if no node was running then.
+        if let Some(at_ms) = alarm.due_by(now.log_ms) {
+            return Some(Change::Due { at_ms });
+        }
+        let rule = &alarm.rule;
         if self.condition.as_ref() != Some(&rule.condition) {
             *self = Self { condition: Some(rule.condition.clone()), ..Self::default() };
         }
-        let after = state.changes;
+        let after = alarm.changes;
         let at_ms = now.log_ms;
         let (cause, value, reason) = match self.observer.assess(&rule.condition, reading, now)? {
             Assessment::Within(value) => {
-                self.reportable_ms(state, rule, None, now)?;
-                return Some(Message::Back { value, after, at_ms });
+                self.reportable_ms(alarm, None, now)?;
+                return Some(Change::Back { value, after, at_ms });
             }
             Assessment::Beyond(cause, value) => (cause, Some(value), None),
             Assessment::Missing(reason) => (Cause::Silent, None, reason),
             Assessment::WrongUnit(reason) => (Cause::Silent, None, Some(reason)),
         };
-        let lasted_ms = self.reportable_ms(state, rule, Some(cause), now)?;
+        let lasted_ms = self.reportable_ms(alarm, Some(cause), now)?;
         let reason = reason.map(|reason| on_one_line(&reason, REASON_CHARS_MAX));
         let trouble = Trouble { cause, since_ms: at_ms.saturating_sub(lasted_ms), value, reason };
-        Some(Message::Trouble { trouble, after, at_ms })
+        Some(Change::Trouble { trouble, after, at_ms })
     }
 
     /// Returns how long `cause` has lasted, or `None` if it was already reported or is too recent to report.
     fn reportable_ms(
         &mut self,
-        state: &State,
-        rule: &Rule,
+        alarm: &SeriesAlarm,
         cause: Option<Cause>,
         now: Now,
     ) -> Option<u64> {
+        let rule = &alarm.rule;
         let now_ms = now.watched_ms;
         let mut since_ms = match self.streak {
             Some(streak) if streak.cause == cause => streak.since_ms,
@@ -88,15 +97,15 @@ impl RuleEvaluator {
             self.trouble_since_ms = None;
         }
 
-        let known = state.on().map(|firing| &firing.trouble).or(state.waiting.as_ref());
+        let known = alarm.on().map(|firing| &firing.trouble).or(alarm.waiting.as_ref());
         if known.map(|trouble| trouble.cause) == cause {
             return None;
         }
-        let required_ms = if state.on().is_some() {
-            let calm_ms = calm_ms(state, rule, now);
+        let required_ms = if alarm.on().is_some() {
+            let calm_ms = calm_ms(alarm, now);
             if cause.is_some() { calm_ms.max(rule.for_ms) } else { calm_ms }
-        } else if state.waiting.is_some() {
-            // Send every change immediately, so the timer cannot fire after the violation has cleared.
+        } else if alarm.waiting.is_some() {
+            // Record every change immediately, so the alarm cannot fire after the violation has cleared.
             if cause.is_none() {
                 self.wait_cancelled_ms = Some(now_ms);
             }
@@ -122,9 +131,9 @@ impl RuleEvaluator {
 }
 
 /// How long the series must be back to normal before the alarm ends.
-fn calm_ms(state: &State, rule: &Rule, now: Now) -> u64 {
-    let ended = state.firings.iter().filter_map(|firing| firing.off.as_ref());
-    doubled_calm_ms(ended.map(|off| &off.notice), rule, now)
+fn calm_ms(alarm: &SeriesAlarm, now: Now) -> u64 {
+    let ended = alarm.firings.iter().filter_map(|firing| firing.off.as_ref());
+    doubled_calm_ms(ended.map(|off| &off.notice), &alarm.rule, now)
 }
 
 /// Returns the rule's clearing delay, doubled for each recent notice in `ends`.

@@ -2,17 +2,17 @@
 //!
 //! Someone who can read the status may lack the grant for a series, so only `althing alarm` shows measured values.
 
-use crate::{AlarmList, AlarmShown, AlarmState, Blocker};
+use crate::{AlarmList, AlarmShown, AlarmState};
 use althing_context::{Problem, words};
 use althing_protocol::Result;
-use althing_realm::{Realm, access::is_private};
+use althing_realm::Realm;
 use std::collections::BTreeMap;
 
 /// Redacts private series names, since all status readers see the same text.
 pub(crate) fn hide_private(list: &mut AlarmList, realm: &Realm) -> Result<()> {
-    let (grants, now_us) = realm.grants()?;
+    let privacy = realm.privacy()?;
     for alarm in &mut list.alarms {
-        if is_private(&grants, &althing_readings::need(&alarm.series).path, now_us) {
+        if privacy.is_private(&althing_readings::need(&alarm.series).path) {
             alarm.series = "A private series".into();
             if let Some(trouble) = &mut alarm.trouble {
                 *trouble = "in trouble".into();
@@ -25,11 +25,6 @@ pub(crate) fn hide_private(list: &mut AlarmList, realm: &Realm) -> Result<()> {
 pub(crate) fn problems(list: &AlarmList, now_us: u64) -> Vec<Problem> {
     let mut problems: Vec<_> =
         list.alarms.iter().filter_map(|alarm| firing(alarm, now_us)).collect();
-    if let Some(blocker) = &list.hindrance
-        && list.stalled > 0
-    {
-        problems.push(stalled(blocker));
-    }
     // Report one problem per unreachable receiver, naming the first affected alarm.
     let mut unreachable = BTreeMap::new();
     for alarm in &list.alarms {
@@ -56,13 +51,6 @@ fn firing(alarm: &AlarmShown, now_us: u64) -> Option<Problem> {
     let remedy = "Check the cause. The alarm ends by itself when the series is back to normal.";
     let problem = Problem::new(format!("alarm-{name}"), title, reason, remedy);
     Some(problem.since(alarm.since_us).command(format!("althing alarm show {name}")))
-}
-
-fn stalled(blocker: &Blocker) -> Problem {
-    let title = "No alarm on a series can trigger";
-    let remedy = "Fix the cause, or remove the alarms.";
-    Problem::new("alarms-stalled", title, words::said(&blocker.reason), remedy)
-        .command(&blocker.command)
 }
 
 fn undelivered(receiver: &str, alarm: &str) -> Problem {

@@ -1,9 +1,9 @@
 //! The input of `action:alarm.set.v1`, and its validation.
 
-use crate::data::{Condition, Rule};
 use crate::receivers;
+use crate::rule::{Condition, Rule};
 use althing_context::records::{self, NAME_BYTES_MAX};
-use althing_operations::text::on_one_line;
+use althing_operations::{edit::Edit, text::on_one_line};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -15,12 +15,20 @@ const CALM_SECONDS: u64 = 60;
 /// Default firing and clearing delay for problem alarms. Outlasts a node restart, yet still notifies within a minute.
 const PROBLEM_SECONDS: u64 = 20;
 
-/// An alarm's rule. It replaces any existing rule with this name.
+/// A new alarm, or a change of a stored one.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct SetInput {
     /// The alarm's name: 1 to 64 characters from `a-z 0-9 - _`.
     pub name: String,
+    /// The fields of its rule.
+    #[serde(flatten)]
+    pub edit: Edit<AlarmSettings>,
+}
+
+/// An alarm's rule.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub struct AlarmSettings {
     /// The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`.
     #[serde(default)]
     pub series: String,
@@ -31,9 +39,10 @@ pub struct SetInput {
     pub above: Option<Limit>,
     /// Triggers below this value.
     pub below: Option<Limit>,
-    /// Whether to trigger when the series stops reporting values.
-    #[serde(default)]
-    pub silent: bool,
+    /// For a sensor that is on or off: triggers in this state. Replaces the limits.
+    pub is: Option<SensorState>,
+    /// Whether to trigger when the series stops reporting values. Default: true.
+    pub silent: Option<bool>,
     /// How long the condition must hold before the alarm fires. Default: 0, or 20 with `needs`.
     pub for_seconds: Option<u64>,
     /// The series must be back to normal for this long before the alarm ends. Default: 60, and 20 with `needs`.
@@ -46,6 +55,25 @@ pub struct SetInput {
     pub mqtt: bool,
 }
 
+/// The state of a sensor that is on or off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum SensorState {
+    On,
+    Off,
+}
+
+impl SensorState {
+    /// The limit that tells the two states apart.
+    pub const LIMIT: f64 = 0.5;
+
+    /// The limits `above` and `below` that only this state passes.
+    pub fn limits(self) -> (Option<f64>, Option<f64>) {
+        ((self == Self::On).then_some(Self::LIMIT), (self == Self::Off).then_some(Self::LIMIT))
+    }
+}
+
 /// A number, or a number as a person typed it, such as `-15,5`.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected a number as the limit")]
@@ -56,20 +84,33 @@ pub enum Limit {
     Text(String),
 }
 
-impl Rule {
-    /// Whether the rule watches problems instead of a series.
-    pub(crate) fn watches_problems(&self) -> bool {
-        self.condition.series.is_empty()
+impl AlarmSettings {
+    pub(crate) fn of(rule: &Rule) -> Self {
+        let Condition { series, above, below, silent, .. } = &rule.condition;
+        let webhooks = rule.receivers.iter().filter_map(|to| receivers::credential(to));
+        Self {
+            series: series.clone(),
+            needs: rule.watches_problems(),
+            above: above.map(Limit::Number),
+            below: below.map(Limit::Number),
+            is: None,
+            silent: Some(*silent),
+            for_seconds: Some(rule.for_ms / 1_000),
+            calm_seconds: Some(rule.calm_ms / 1_000),
+            webhooks: webhooks.map(str::to_owned).collect(),
+            mqtt: rule.receivers.iter().any(|to| to == receivers::MQTT),
+        }
     }
-}
 
-impl SetInput {
-    /// Validates the input and builds the rule, leaving its unit unset.
-    pub(crate) fn rule(self, by: &str) -> Result<Rule> {
-        let Self { name, series, silent, for_seconds, calm_seconds, mut webhooks, mqtt, .. } = self;
+    /// Validates the settings and builds the rule, leaving its unit unset.
+    pub(crate) fn rule(self, name: String, by: &str) -> Result<Rule> {
+        let Self { series, for_seconds, calm_seconds, mut webhooks, mqtt, .. } = self;
         let refused = |why: String| Err(Error::invalid(format!("alarm {name}: {why}")));
-        let above = limit("above", self.above)?;
-        let below = limit("below", self.below)?;
+        let (above, below) = match self.is {
+            Some(state) => state.limits(),
+            None => (limit("above", self.above)?, limit("below", self.below)?),
+        };
+        let silent = self.silent.unwrap_or(!self.needs);
         let has_condition = above.is_some() || below.is_some() || silent;
         let has_series = !series.is_empty();
         let watches_problems = self.needs;
@@ -77,7 +118,7 @@ impl SetInput {
             return refused("expected either `needs`, or a series with a condition".into());
         }
         if has_series && !has_condition {
-            return refused("has no condition; give `above`, `below` or `silent`".into());
+            return refused("has no condition; give `above`, `below`, `is` or `silent`".into());
         }
         if let (Some(above), Some(below)) = (above, below)
             && above < below
@@ -106,7 +147,14 @@ impl SetInput {
         let receivers = webhooks.iter().map(|credential| receivers::webhook(credential));
         Ok(Rule {
             name,
-            condition: Condition { series, unit: String::new(), above, below, silent },
+            condition: Condition {
+                series,
+                unit: String::new(),
+                above,
+                below,
+                silent,
+                is_state: false,
+            },
             for_ms: for_seconds * 1_000,
             calm_ms: calm_seconds * 1_000,
             receivers: receivers.chain(mqtt.then(|| receivers::MQTT.to_owned())).collect(),
@@ -115,7 +163,7 @@ impl SetInput {
     }
 }
 
-/// Checks a name that becomes part of an actor's id, of a notice's id and of a topic. Returns the name.
+/// Checks a name that becomes part of a record's key, of a notice's id and of a topic. Returns the name.
 pub fn check_name<'a>(noun: &str, name: &'a str) -> Result<&'a str> {
     if records::check_name(noun, name).is_ok() && !name.starts_with('-') {
         return Ok(name);

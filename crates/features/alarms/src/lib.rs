@@ -1,17 +1,18 @@
 //! Alarms on readings, and on the problems that `althing status` shows.
 //!
 //! ```text
-//!   action:alarm.set ──── rule ────> actor .althing/alarms/NAME <── due ── a timer of the realm
-//!                                      ^        │          ^
-//!   on the leader:       trouble, back │        │ notices  │ tried
-//!   /readings/... ──> watch ──> evaluator       └──> sender ──> webhook, MQTT
+//!   on the leader:                          action:alarm.set
+//!                                                  │ rule
+//!   /readings/... ───> series::watch ────┐         v
+//!                                        ├─────> record <──> sender ──> webhook, MQTT
+//!   each member ─────> problems::watch ──┘
 //! ```
 //!
-//! The actor (`packages/guests/alarm`) holds everything that must outlive a node: the rule, the wait, and the notices. Only
-//! nodes may send to it. So the operations check the caller's grants, and the node signs.
+//! An alarm's record holds everything that must outlive a node: the rule, the wait, and the notices. Only nodes write it.
+//! So the operations check the caller's grants, and the node signs.
 //!
-//! `evaluator` decides which changes to send to the actor, independently of the realm. `actors` reads and messages the
-//! actors. `problems` implements problem alarms, which share the operations and senders.
+//! `series` and `problems` each have their record and their loop. They share the rule, the notices, the senders and the
+//! operations.
 //!
 //! Other features build on these parts:
 //!
@@ -21,41 +22,34 @@
 //! | learn the problems of all members | [`Alarms::subscribe_to_problems`] |
 //! | send a notice | [`api::ALARM_NOTIFY`], [`Alarms::check_webhook`], [`check_name`] |
 
-mod access;
-mod actors;
 pub mod api;
-#[path = "../../../../packages/guests/alarm/src/data.rs"]
-#[allow(unreachable_pub, dead_code, reason = "the guest exports and uses all of it")]
-mod data;
 mod evaluator;
 mod house;
 mod input;
+mod notice;
 mod notify;
 mod operations;
 mod problems;
 mod receivers;
+mod rule;
 mod sender;
 pub mod series;
 mod shown;
 #[cfg(test)]
 mod tests;
-mod watch;
 mod words;
 
-pub use access::{grants, missing_grants};
-pub use actors::{DESCRIPTION, INSTALL, PROGRAM};
 pub use input::check_name;
 pub use problems::feed::ProblemSubscription;
 pub use receivers::Receivers;
 pub use shown::{
     AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
-    Blocker, DeliveryShown, DeliveryState,
+    DeliveryShown, DeliveryState,
 };
 
-use actors::Actors;
 use althing_context::records::{NAME_BYTES_MAX, Records};
 use althing_context::{
-    Feature, NodeContext, Problem, ProblemKinds, Problems, RunningNode, Urgency,
+    Feature, NodeContext, Problem, ProblemKinds, Problems, RunningNode, Runs, Urgency,
 };
 use althing_mqtt::Mqtt;
 use althing_operations::{Operation, text::on_one_line};
@@ -65,17 +59,18 @@ use althing_realm::Freshness;
 use futures::future::BoxFuture;
 use problems::{feed::ProblemFeed, record::ProblemAlarm};
 use receivers::WebhooksAndBroker;
+use series::{record::SeriesAlarm, store::SeriesAlarms};
 use std::sync::{Arc, OnceLock, Weak};
 
 /// A node's alarm service. Only the leader evaluates alarms.
 pub struct Alarms {
     node: NodeContext,
-    actors: Actors,
+    series_alarms: SeriesAlarms,
     problem_alarms: Records<ProblemAlarm>,
     problem_feed: ProblemFeed,
     running_node: OnceLock<Weak<dyn RunningNode>>,
     receivers: Arc<dyn Receivers>,
-    /// Serialises set and remove operations, which each span several log entries.
+    /// Serialises set and remove operations, which check names and limits before they write.
     changing: tokio::sync::Mutex<()>,
 }
 
@@ -92,7 +87,7 @@ impl Alarms {
         Arc::new(Self {
             problem_alarms: node.records(problems::record::PREFIX),
             problem_feed: ProblemFeed::default(),
-            actors: Actors::new(Arc::clone(&node.realm), node.key.clone()),
+            series_alarms: SeriesAlarms::new(&node),
             node,
             running_node: OnceLock::new(),
             receivers,
@@ -110,16 +105,22 @@ impl Alarms {
     /// # Errors
     /// `unavailable` if the freshness `read` cannot be met.
     pub async fn list(&self, read: Freshness) -> Result<AlarmList> {
-        let roster = self.actors.roster(read).await?;
-        let mut list = AlarmList::of(&roster, self.actors.blocker(&roster));
-        list.alarms.extend(self.problem_alarms.all(read).await?.values().map(ProblemAlarm::shown));
-        list.alarms.sort_by(|a, b| a.name.cmp(&b.name));
-        Ok(list)
+        let on_series = self.series_alarms.all(read).await?;
+        let mut alarms: Vec<_> = on_series.values().map(SeriesAlarm::shown).collect();
+        alarms.extend(self.problem_alarms.all(read).await?.values().map(ProblemAlarm::shown));
+        alarms.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(AlarmList { alarms, stalled: self.unreadable_names().await?.len() as u64 })
+    }
+
+    async fn unreadable_names(&self) -> Result<Vec<String>> {
+        let mut names = self.series_alarms.records.unreadable(Freshness::Local).await?;
+        names.extend(self.problem_alarms.unreadable(Freshness::Local).await?);
+        Ok(names)
     }
 
     async fn unreadable_records(&self) -> Result<Vec<Problem>> {
         let mut problems = Vec::new();
-        for name in self.problem_alarms.unreadable(Freshness::Local).await? {
+        for name in self.unreadable_names().await? {
             // Sanitise the name, since a manually written key can contain anything.
             let name = on_one_line(&name, NAME_BYTES_MAX);
             let subject = format!("The alarm {name}");
@@ -153,8 +154,11 @@ impl Feature for Alarms {
     fn start(self: Arc<Self>, node: Weak<dyn RunningNode>) {
         self.running_node.get_or_init(|| node);
         self.node.realm.offer_service(problems::watch::TOPIC, Arc::<Self>::downgrade(&self));
-        self.node.spawn("watching the series", watch::run(Arc::clone(&self)));
-        self.node.spawn("watching for problems", problems::watch::run(Arc::clone(&self)));
+        self.node.work("watching the series", Runs::OnLeader, &self, series::watch::Watch::new);
+        self.node.work("watching for problems", Runs::OnLeader, &self, problems::watch::Watch::new);
+        self.node.repeat("migrating alarms", Runs::OnLeader, &self, async |alarms| {
+            alarms.series_alarms.migrate().await
+        });
     }
 
     fn problem_kinds(&self) -> ProblemKinds {

@@ -1,6 +1,6 @@
 //! The operation that sends one notice, without an alarm.
 
-use crate::{Alarms, access::MANAGE, api, receivers, words};
+use crate::{Alarms, api, operations::MANAGE, receivers, words};
 use althing_operations::{
     Context, Nothing, Operation, RequiredGrant, Requirement, text::on_one_line, with,
 };
@@ -53,7 +53,7 @@ pub(crate) fn operation(alarms: &Arc<Alarms>) -> Operation {
 }
 
 async fn notify(alarms: Arc<Alarms>, _: Context, input: NotifyInput) -> Result<Nothing> {
-    let now_ms = alarms.node.log_time_ms()?;
+    let now_ms = alarms.node.log_time_ms();
     let text = on_one_line(&input.text, TEXT_CHARS_MAX);
     let id = input.idempotency_key.unwrap_or_else(|| format!("{NAME}-{now_ms}"));
     let body =

@@ -1,20 +1,19 @@
 //! The operations: set, list, show, try and remove alarms.
 
-use crate::access::MANAGE;
-use crate::actors::{ALARMS_MAX, Roster};
-use crate::data::{Message, Rule, State};
-use crate::input::{SetInput, check_name};
-use crate::problems::record::{ProblemAlarm, RECORDS_MAX};
+use crate::input::{AlarmSettings, SetInput, check_name};
+use crate::problems::{self, record::ProblemAlarm};
+use crate::series::record::{Change, SeriesAlarm};
 use crate::shown::{
-    AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, Blocker,
-    DeliveryShown, DeliveryState, is_finished,
+    AlarmDetails, AlarmList, AlarmRemoved, AlarmShown, AlarmTrial, DeliveryShown, DeliveryState,
 };
-use crate::{Alarms, api, series, words};
+use crate::{Alarms, api, rule::Rule, series, words};
 use althing_context::records::NAME_BYTES_MAX;
+use althing_mqtt::InputKind;
 use althing_operations::{
-    Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
+    Context, GrantTemplate, Nothing, Operation, RequiredGrant, edit::overtaken, text::on_one_line,
+    with,
 };
-use althing_protocol::{Error, Result, SYS};
+use althing_protocol::{Error, Kind, Result, SYS};
 use althing_realm::Freshness;
 use futures::future::join_all;
 use schemars::JsonSchema;
@@ -22,6 +21,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
+/// The `sys` grant method for setting, testing and removing alarms. The grant's path is the alarm's name.
+pub(crate) const MANAGE: &str = "alarm";
 /// The `sys` grant method for viewing alarms. It matches `althing status`, which also shows alarm names.
 const SEE: &str = "status";
 
@@ -40,13 +41,13 @@ pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::ALARM_SET,
-            "Sets an alarm on a series or on problems, or replaces its rule. Also requires the grant to read what it watches.",
+            "Sets an alarm on a series or on problems, or changes the named fields of its rule. Also requires the grant to read what it watches.",
             managing(),
             move |input: &SetInput| manage(&input.name),
             with(alarms, set),
         )
         .example(json!({
-            "name": "freezer", "series": "kitchen/dht22/temperature", "above": -15, "silent": true,
+            "name": "freezer", "series": "kitchen/dht22/temperature", "above": -15,
             "for_seconds": 600,
         })),
         Operation::local_action(
@@ -84,130 +85,156 @@ pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
 
 async fn set(alarms: Arc<Alarms>, context: Context, input: SetInput) -> Result<AlarmShown> {
     check_is_member(&alarms)?;
-    let mut rule = input.rule(&context.caller.name)?;
+    let SetInput { name, edit } = input;
+    let subject = format!("alarm {name}");
+    let seen = stored_rule(&alarms, &name).await?;
+    let stored = seen.as_ref().map(AlarmSettings::of);
+    edit.check_revision(&subject, stored.as_ref())?;
+    // An alarm of the other kind is refused below, and has no fields to give.
+    let is_same_kind = |stored: &&AlarmSettings| match stored.needs {
+        true => edit.patch.get("series").is_none_or(|series| series == ""),
+        false => edit.patch.get("needs").is_none_or(|needs| needs != true),
+    };
+    let base = stored.as_ref().filter(|_| !edit.replace).filter(is_same_kind);
+    if let Some(base) = base.filter(|base| !base.needs) {
+        series::check_readable(&alarms.node.realm, &context, &base.series).await?;
+    }
+    let settings = edit.patch.over(&subject, base)?;
+    if settings.is.is_some()
+        && ["above", "below"].iter().any(|it| edit.patch.get(it).is_some_and(|it| !it.is_null()))
+    {
+        return Err(Error::invalid(format!("{subject}: give `is` or limits, not both")));
+    }
+    let mut rule = settings.rule(name.clone(), &alarms.node.name_of(&context.caller).await?)?;
     if rule.watches_problems() {
         context.allow(&RequiredGrant::new(SYS, SEE)).await?;
     } else {
-        let series = rule.condition.series.parse()?;
-        series::check_readable(&alarms.node.realm, &context, &rule.condition.series).await?;
-        rule.condition.unit = series::current_unit(&alarms.node.realm, &context, series).await?;
+        describe_series(&alarms, &context, &mut rule).await?;
+    }
+    // Limits that the change leaves alone stay in the unit that they were given in.
+    let names_limits = ["series", "above", "below", "is"].iter().any(|it| edit.patch.names(it));
+    if let Some(seen) = seen.as_ref().filter(|_| !names_limits) {
+        rule.condition.unit.clone_from(&seen.condition.unit);
     }
     for to in &rule.receivers {
         alarms.receivers.check(to).await?;
     }
     let _changing = alarms.changing.lock().await;
     let existing = alarms.list(Freshness::Linearizable).await?.alarms;
+    check_name_and_room(&rule, &existing)?;
+    let check = |stored: Option<&Rule>| match stored == seen.as_ref() {
+        true => Ok(()),
+        false => Err(overtaken(&subject)),
+    };
+    if rule.watches_problems() {
+        let mut plan = |old: Option<ProblemAlarm>| {
+            check(old.as_ref().filter(|old| !old.removed).map(|old| &old.rule))?;
+            Ok(Some(ProblemAlarm::with_rule(old, rule.clone())))
+        };
+        let stored =
+            alarms.problem_alarms.try_replace(&name, &mut plan, &Default::default()).await?;
+        return Ok(stored.ok_or_else(|| not_found(&name))?.shown());
+    }
+    alarms.series_alarms.set(rule, alarms.node.log_time_ms(), check).await?;
+    Ok(series_alarm(&alarms, &name, Freshness::Linearizable).await?.shown())
+}
+
+/// The rule of the alarm `name`, unless that is removed or cannot be read.
+async fn stored_rule(alarms: &Alarms, name: &str) -> Result<Option<Rule>> {
+    let mut on_series = alarms.series_alarms.all(Freshness::Linearizable).await?;
+    let mut on_problems = alarms.problem_alarms.all(Freshness::Local).await?;
+    let of_series = on_series.remove(name).filter(|alarm| !alarm.removed).map(|alarm| alarm.rule);
+    Ok(of_series
+        .or(on_problems.remove(name).filter(|alarm| !alarm.removed).map(|alarm| alarm.rule)))
+}
+
+/// Notes the unit and the kind of the rule's series, and refuses a limit that it can never pass.
+async fn describe_series(alarms: &Alarms, context: &Context, rule: &mut Rule) -> Result<()> {
+    let Rule { name, condition, .. } = rule;
+    let series = condition.series.parse()?;
+    series::check_readable(&alarms.node.realm, context, &condition.series).await?;
+    let inputs = alarms.node.read(Freshness::Local, althing_mqtt::inputs).await?;
+    let input = althing_mqtt::input_of(&inputs, &condition.series);
+    condition.unit = match series::current_unit(&alarms.node.realm, context, series).await {
+        // A leak sensor may not have reported yet.
+        Err(error) if error.kind == Kind::NotFound => {
+            input.filter(|input| input.kind == InputKind::State).ok_or(error)?.unit.clone()
+        }
+        unit => unit?,
+    };
+    let kind = input.map(|input| input.kind).unwrap_or_default();
+    condition.is_state = kind == InputKind::State;
+    if !kind.can_meet(condition.above, None) || !kind.can_meet(None, condition.below) {
+        return Err(Error::invalid(format!(
+            "alarm {name}: {} is only ever on or off, so its limit is never passed; write `--is on` or `--is off`",
+            condition.series
+        )));
+    }
+    Ok(())
+}
+
+/// Fails if an alarm of the other kind has the rule's name, or if the realm has too many of this kind.
+fn check_name_and_room(rule: &Rule, existing: &[AlarmShown]) -> Result<()> {
     let name = &rule.name;
-    let is_other_kind = |alarm: &&AlarmShown| alarm.needs != rule.watches_problems();
-    if let Some(other) = existing.iter().filter(is_other_kind).find(|alarm| alarm.name == *name) {
+    let (same_kind, other_kind): (Vec<_>, Vec<_>) =
+        existing.iter().partition(|alarm| alarm.needs == rule.watches_problems());
+    if let Some(other) = other_kind.iter().find(|alarm| alarm.name == *name) {
         let watched = if other.needs { "problems" } else { "a series" };
         return Err(Error::invalid(format!(
             "alarm {name}: watches {watched}; choose another name, or run `althing alarm remove {name}`"
         )));
     }
-    if rule.watches_problems() {
-        set_on_problems(&alarms, rule, &existing).await
+    let (limit, kind) = if rule.watches_problems() {
+        (problems::record::RECORDS_MAX, "alarms on problems")
     } else {
-        set_on_series(&alarms, rule).await
-    }
-}
-
-async fn set_on_problems(
-    alarms: &Alarms,
-    rule: Rule,
-    existing: &[AlarmShown],
-) -> Result<AlarmShown> {
-    let name = &rule.name;
-    let others = existing.iter().filter(|alarm| alarm.needs && alarm.name != *name).count();
-    if others >= RECORDS_MAX {
+        (series::record::RECORDS_MAX, "alarms")
+    };
+    if same_kind.iter().filter(|alarm| alarm.name != *name).count() >= limit {
         return Err(Error::exhausted(format!(
-            "alarm {name}: the realm has {RECORDS_MAX} alarms on problems, which is the limit; remove one with \
-             `althing alarm remove`"
+            "alarm {name}: the realm has {limit} {kind}, which is the limit; remove one with `althing alarm remove`"
         )));
     }
-    let mut plan = |old| Some(ProblemAlarm::with_rule(old, rule.clone()));
-    let stored = alarms.problem_alarms.replace(name, &mut plan).await?;
-    Ok(stored.ok_or_else(|| not_found(name))?.shown())
-}
-
-async fn set_on_series(alarms: &Alarms, rule: Rule) -> Result<AlarmShown> {
-    let actors = &alarms.actors;
-    let roster = actors.roster(Freshness::Linearizable).await?;
-    if let Some(Blocker { reason, command }) = actors.blocker(&roster) {
-        return Err(Error::conflict(format!("alarms: {reason}; run: {command}")));
-    }
-    let roster = sweep(alarms, &roster).await?;
-    let name = rule.name.clone();
-    let message = Message::Set { rule, at_ms: alarms.node.log_time_ms()? };
-    if roster.alarms.contains_key(&name) {
-        actors.send(&name, &message).await?;
-    } else if roster.alarms.len() < ALARMS_MAX {
-        actors.spawn(&name, &message).await?;
-    } else {
-        return Err(Error::exhausted(format!(
-            "alarm {name}: the realm has {ALARMS_MAX} alarms, which is the limit; remove one with `althing alarm remove`"
-        )));
-    }
-    let roster = actors.roster(Freshness::Linearizable).await?;
-    let (_, shown) = find(&roster, &name)?;
-    Ok(shown)
+    Ok(())
 }
 
 async fn remove(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmRemoved> {
-    let actors = &alarms.actors;
+    let Alarms { problem_alarms, series_alarms, .. } = &*alarms;
     let name = input.name;
+    let read = Freshness::Linearizable;
     check_is_member(&alarms)?;
     let _changing = alarms.changing.lock().await;
-    if alarms.problem_alarms.is_unreadable(&name, Freshness::Linearizable).await? {
-        alarms.problem_alarms.remove(&name).await?;
+    if problem_alarms.is_unreadable(&name, read).await? {
+        problem_alarms.remove(&name).await?;
         return Ok(AlarmRemoved { owes: false });
     }
-    if alarms.problem_alarms.get(&name, Freshness::Linearizable).await?.is_some() {
-        let at_ms = alarms.node.log_time_ms()?;
+    if series_alarms.records.is_unreadable(&name, read).await? {
+        series_alarms.records.remove(&name).await?;
+        return Ok(AlarmRemoved { owes: false });
+    }
+    let at_ms = alarms.node.log_time_ms();
+    if problem_alarms.get(&name, read).await?.is_some() {
         let mut plan = |old: Option<ProblemAlarm>| {
             let mut record = old.filter(|old| !old.removed)?;
             record.remove(at_ms);
             Some(record)
         };
-        let remaining = alarms.problem_alarms.replace(&name, &mut plan).await?;
+        let remaining = problem_alarms.replace(&name, &mut plan).await?;
         return Ok(AlarmRemoved { owes: remaining.is_some() });
     }
-    let roster = actors.roster(Freshness::Linearizable).await?;
-    let alarm = roster.alarms.get(&name).ok_or_else(|| not_found(&name))?;
-    // Never send messages to an unrecognised program.
-    if roster.program_blocker.is_some() || alarm.state.as_ref().is_none_or(|state| state.removed) {
-        actors.delete(&name, alarm.is_running).await?;
-        return Ok(AlarmRemoved { owes: false });
-    }
-    let by = on_one_line(&context.caller.name, NAME_BYTES_MAX);
-    actors.send(&name, &Message::Remove { by, at_ms: alarms.node.log_time_ms()? }).await?;
-    let roster = sweep(&alarms, &*actors.roster(Freshness::Linearizable).await?).await?;
-    Ok(AlarmRemoved { owes: roster.alarms.contains_key(&name) })
-}
-
-/// Deletes the actors of finished alarms and returns the rest. This is not a background task because stopping an actor
-/// is unconditional, so the leader could race with a user re-creating the alarm.
-async fn sweep(alarms: &Alarms, roster: &Roster) -> Result<Arc<Roster>> {
-    for (name, alarm) in &roster.alarms {
-        if !alarm.is_running || alarm.state.as_deref().is_some_and(is_finished) {
-            alarms.actors.delete(name, alarm.is_running).await?;
-        }
-    }
-    alarms.actors.roster(Freshness::Linearizable).await
+    series_alarm(&alarms, &name, read).await?;
+    let by = on_one_line(&alarms.node.name_of(&context.caller).await?, NAME_BYTES_MAX);
+    series_alarms.apply(&name, Change::Remove { by, at_ms }).await?;
+    Ok(AlarmRemoved { owes: series_alarms.get(&name, read).await?.is_some() })
 }
 
 async fn send_trial(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmTrial> {
     check_is_member(&alarms)?;
     let name = input.name;
-    let roster = alarms.actors.roster(context.read).await?;
     let rule = match alarms.problem_alarms.get(&name, context.read).await? {
         Some(alarm) => alarm.rule,
-        None => {
-            let (state, _) = find(&roster, &name)?;
-            state.rule.clone().ok_or_else(|| not_found(&name))?
-        }
+        None => series_alarm(&alarms, &name, context.read).await?.rule,
     };
-    let body = words::trial(&rule, alarms.node.log_time_ms()?);
+    let body = words::trial(&rule, alarms.node.log_time_ms());
     let results = join_all(rule.receivers.iter().map(|to| alarms.receivers.send(to, &body))).await;
     let mut deliveries = Vec::new();
     for (to, result) in rule.receivers.into_iter().zip(results) {
@@ -233,24 +260,13 @@ async fn show(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result
     if let Some(alarm) = alarms.problem_alarms.get(&name, context.read).await? {
         return Ok(alarm.details());
     }
-    let roster = alarms.actors.roster(context.read).await?;
-    let (state, alarm) = find(&roster, check_name("alarm", &name)?)?;
-    series::check_readable(&alarms.node.realm, &context, &alarm.series).await?;
-    let may_read = series::read_filter(&alarms.node.realm, &context)?;
-    let mut history = Vec::new();
-    // Check access per firing, since an earlier rule may have watched a different series.
-    for firing in state.firings.iter().filter(|firing| may_read(&firing.condition.series)) {
-        for notice in firing.notices() {
-            history.push(AlarmNotice::of(notice, words::text(&name, firing, notice)));
-        }
-    }
-    history.reverse();
-    Ok(AlarmDetails { alarm, history, lost: state.lost })
+    let alarm = series_alarm(&alarms, check_name("alarm", &name)?, context.read).await?;
+    series::check_readable(&alarms.node.realm, &context, &alarm.rule.condition.series).await?;
+    Ok(alarm.details(series::read_filter(&alarms.node.realm, &context)?))
 }
 
-fn find<'a>(roster: &'a Roster, name: &str) -> Result<(&'a State, AlarmShown)> {
-    let found = roster.state(name).and_then(|state| Some((&**state, AlarmShown::of(state)?)));
-    found.ok_or_else(|| not_found(name))
+async fn series_alarm(alarms: &Alarms, name: &str, read: Freshness) -> Result<SeriesAlarm> {
+    alarms.series_alarms.get(name, read).await?.ok_or_else(|| not_found(name))
 }
 
 fn not_found(name: &str) -> Error {

@@ -2,11 +2,13 @@
 //! notices, and gets them in order.
 
 use crate::Alarms;
-use crate::data::{Delivery, Fate, Firing, Message, Notice, Rule, State};
 use crate::evaluator::REASON_CHARS_MAX;
+use crate::notice::{Delivery, Fate, Notice};
+use crate::rule::Rule;
+use crate::series::record::Change;
 use crate::words;
 use althing_operations::text::on_one_line;
-use althing_protocol::{Backoff, Kind, Result};
+use althing_protocol::{Backoff, Result};
 use althing_realm::Freshness;
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -19,11 +21,11 @@ const FAILURES_BEFORE_REPORT: u32 = 3;
 /// How long to retry a notice after its receiver is removed from the rule.
 const ORPHAN_MS: u64 = 3_600_000;
 
-/// Where an alarm stores its notices.
+/// The kind of alarm whose record holds the notices.
 #[derive(Clone, Copy)]
 pub(crate) enum Outbox {
-    Actor,
-    Record,
+    Series,
+    Problems,
 }
 
 /// Sender tasks by alarm and receiver. They are aborted on drop.
@@ -47,24 +49,6 @@ impl NoticeSenders {
         });
         self.0.insert(key, AbortOnDropHandle::new(task));
     }
-}
-
-/// A notice awaiting delivery to one receiver.
-pub(crate) struct Pending<'a> {
-    firing: &'a Firing,
-    notice: &'a Notice,
-    pub(crate) delivery: &'a Delivery,
-}
-
-/// The pending deliveries of an alarm on a series, oldest first.
-pub(crate) fn pending(state: &State) -> impl Iterator<Item = Pending<'_>> {
-    let mut pending = Vec::new();
-    for firing in &state.firings {
-        for notice in firing.notices() {
-            pending.extend(notice.owed().map(|delivery| Pending { firing, notice, delivery }));
-        }
-    }
-    pending.into_iter()
 }
 
 /// A notice that is ready to be sent.
@@ -98,7 +82,7 @@ impl NoticeSender {
             failures += 1;
             let pause = backoff.pause();
             let reason = on_one_line(&error.message, REASON_CHARS_MAX);
-            if is_given_up(rule.as_ref(), &notice, to, alarms.node.log_time_ms()?) {
+            if is_given_up(rule.as_ref(), &notice, to, alarms.node.log_time_ms()) {
                 self.record(&notice, Fate::Dropped, Some(reason)).await;
                 continue;
             }
@@ -124,17 +108,18 @@ impl NoticeSender {
         let Self { alarms, name, to, outbox } = self;
         // With a stale read, a deposed leader could send "on" after its successor sent "off".
         let read = Freshness::Linearizable;
+        let is_owed = |notice: &Notice| notice.owed().any(|delivery| delivery.to == *to);
         Ok(match outbox {
-            Outbox::Actor => alarms.actors.roster(read).await?.state(name).and_then(|state| {
-                let next = pending(state).find(|pending| pending.delivery.to == *to)?;
+            Outbox::Series => alarms.series_alarms.get(name, read).await?.and_then(|alarm| {
+                let (firing, notice) = alarm.notices().find(|(_, notice)| is_owed(notice))?;
                 Some(Outgoing {
-                    notice: next.notice.clone(),
-                    body: words::body(name, next.firing, next.notice),
-                    rule: state.rule.clone().filter(|_| !state.removed),
+                    notice: notice.clone(),
+                    body: words::body(name, firing, notice),
+                    rule: (!alarm.removed).then(|| alarm.rule.clone()),
                 })
             }),
-            Outbox::Record => alarms.problem_alarms.get(name, read).await?.and_then(|alarm| {
-                let (event, _) = alarm.pending().find(|(_, delivery)| delivery.to == *to)?;
+            Outbox::Problems => alarms.problem_alarms.get(name, read).await?.and_then(|alarm| {
+                let event = alarm.events.iter().find(|event| is_owed(&event.notice))?;
                 Some(Outgoing {
                     notice: event.notice.clone(),
                     body: event.body(name),
@@ -144,26 +129,28 @@ impl NoticeSender {
         })
     }
 
-    /// Stores the delivery result, retrying unless the alarm is deleted. Giving up would cause a duplicate notice.
+    /// Stores the delivery result, retrying until that succeeds. Giving up would cause a duplicate notice.
     async fn record(&self, notice: &Notice, fate: Fate, reason: Option<String>) {
         let Self { alarms, name, to, outbox } = self;
         let delivery = Delivery { to: to.clone(), fate, reason };
-        let tried = Message::Tried { id: notice.id.clone(), delivery: delivery.clone() };
         let mut backoff = RETRY_BACKOFF;
         loop {
             let recorded = match outbox {
-                Outbox::Actor => alarms.actors.send(name, &tried).await,
-                Outbox::Record => {
+                Outbox::Series => {
+                    let tried = Change::Tried { id: notice.id.clone(), delivery: delivery.clone() };
+                    alarms.series_alarms.apply(name, tried).await
+                }
+                Outbox::Problems => {
                     alarms
                         .problem_alarms
                         .update(name, |alarm| alarm.record_attempt(&notice.id, &delivery))
                         .await
                 }
             };
-            match recorded {
-                Err(error) if error.kind != Kind::NotFound => sleep(backoff.pause()).await,
-                _ => return,
+            if recorded.is_ok() {
+                return;
             }
+            sleep(backoff.pause()).await;
         }
     }
 }

@@ -1,6 +1,12 @@
-//! Series monitoring and read permission checks.
+//! Series monitoring and read permission checks, and the alarms that build on them.
 
-use crate::data::{Cause, Condition};
+pub(crate) mod migration;
+pub(crate) mod record;
+mod shown;
+pub(crate) mod store;
+pub(crate) mod watch;
+
+use crate::rule::{Cause, Condition};
 use althing_operations::{Context, RequiredGrant, text::on_one_line};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::{QualityShown, Reading, Series};
@@ -66,7 +72,7 @@ pub(crate) enum Assessment {
 impl Assessment {
     pub(crate) fn of(reading: Option<&Reading>, condition: &Condition) -> Self {
         let Some(reading) = reading else {
-            return Self::Missing(Some("its reading was deleted".into()));
+            return Self::Missing(Some("it has never reported, or its reading was deleted".into()));
         };
         if reading.stale {
             return Self::Missing(None);
@@ -113,6 +119,7 @@ impl SeriesObserver {
             above: Some(f64::INFINITY),
             below: None,
             silent: true,
+            is_state: false,
         };
         match self.assess(&any_value, reading, now) {
             Some(Assessment::Within(value)) => Observation::Value(value),

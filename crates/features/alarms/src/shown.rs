@@ -1,8 +1,9 @@
 //! The outputs of the operations.
 
-use crate::actors::Roster;
-use crate::data::{Delivery, Fate, Notice, Rule, State};
-use crate::{receivers, sender, words};
+use crate::notice::{Delivery, Fate, Notice};
+use crate::rule::Rule;
+use crate::{input::AlarmSettings, words};
+use althing_operations::edit::revision;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -11,22 +12,8 @@ use serde::{Deserialize, Serialize};
 pub struct AlarmList {
     /// The alarms, sorted by name.
     pub alarms: Vec<AlarmShown>,
-    /// A setup problem that prevents series alarms from being set or firing.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub hindrance: Option<Blocker>,
-    /// The number of alarms that cannot fire because of `hindrance`.
+    /// The number of alarms that cannot fire, because their records cannot be read. They are not listed.
     pub stalled: u64,
-}
-
-/// The reason why alarms do not work.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-// Keep the schema name that released clients use.
-#[schemars(rename = "Hindrance")]
-pub struct Blocker {
-    /// What is missing.
-    pub reason: String,
-    /// The command that fixes it.
-    pub command: String,
 }
 
 /// An alarm.
@@ -55,6 +42,9 @@ pub struct AlarmShown {
     pub webhooks: Vec<String>,
     /// Whether notices are published to the MQTT broker.
     pub mqtt: bool,
+    /// Identifies this version of the rule, for a later change.
+    #[serde(default)]
+    pub revision: String,
     /// A human-readable description of the rule.
     pub rule: String,
     /// The caller that set the rule.
@@ -146,57 +136,12 @@ pub struct AlarmRemoved {
     pub owes: bool,
 }
 
-impl AlarmList {
-    pub(crate) fn of(roster: &Roster, blocker: Option<Blocker>) -> Self {
-        let alarms = roster.states().filter_map(|(_, state)| AlarmShown::of(state)).collect();
-        let mut stalled = 0;
-        if blocker.is_some() {
-            for alarm in roster.alarms.values() {
-                if alarm.is_running && !alarm.state.as_deref().is_some_and(is_finished) {
-                    stalled += 1;
-                }
-            }
-        }
-        Self { alarms, hindrance: blocker, stalled }
-    }
-}
-
-impl Blocker {
-    pub(crate) fn new(reason: &str, command: impl Into<String>) -> Self {
-        Self { reason: reason.into(), command: command.into() }
-    }
-}
-
-/// Whether the actor has no rule to watch and no notice to send.
-pub(crate) fn is_finished(state: &State) -> bool {
-    (state.removed || state.rule.is_none()) && sender::pending(state).next().is_none()
-}
-
 impl AlarmShown {
-    /// None if the alarm is finished.
-    pub(crate) fn of(state: &State) -> Option<Self> {
-        let rule = state.rule.as_ref().filter(|_| !is_finished(state))?;
-        let condition = &rule.condition;
-        let (alarm_state, trouble) = match (state.on(), &state.waiting) {
-            _ if state.removed => (AlarmState::Removed, None),
-            (Some(on), _) => (AlarmState::On, Some(&on.trouble)),
-            (None, Some(trouble)) => (AlarmState::Waiting, Some(trouble)),
-            (None, None) => (AlarmState::Quiet, None),
-        };
-        let failing = sender::pending(state).filter(|pending| pending.delivery.reason.is_some());
-        Some(Self {
-            state: alarm_state,
-            trouble: trouble.map(|trouble| words::cause(condition, trouble.cause)),
-            since_us: trouble.map(|trouble| trouble.since_ms.saturating_mul(1_000)),
-            failing: failing.map(|pending| pending.delivery.into()).collect(),
-            ..Self::quiet(rule)
-        })
-    }
-
     pub(crate) fn quiet(rule: &Rule) -> Self {
         let condition = &rule.condition;
-        let webhooks = rule.receivers.iter().filter_map(|to| receivers::credential(to));
+        let settings = AlarmSettings::of(rule);
         Self {
+            revision: revision(&settings),
             needs: rule.watches_problems(),
             name: rule.name.clone(),
             series: condition.series.clone(),
@@ -206,8 +151,8 @@ impl AlarmShown {
             silent: condition.silent,
             for_seconds: rule.for_ms / 1_000,
             calm_seconds: rule.calm_ms / 1_000,
-            webhooks: webhooks.map(str::to_owned).collect(),
-            mqtt: rule.receivers.iter().any(|to| to == receivers::MQTT),
+            webhooks: settings.webhooks,
+            mqtt: settings.mqtt,
             rule: words::rule(rule),
             set_by: rule.by.clone(),
             ..Self::default()
@@ -223,6 +168,13 @@ impl AlarmNotice {
             text,
             deliveries: notice.deliveries.iter().map(DeliveryShown::from).collect(),
         }
+    }
+}
+
+impl DeliveryShown {
+    /// Those of the `pending` deliveries that have a stored failure.
+    pub(crate) fn failing<'a>(pending: impl Iterator<Item = &'a Delivery>) -> Vec<Self> {
+        pending.filter(|delivery| delivery.reason.is_some()).map(Self::from).collect()
     }
 }
 

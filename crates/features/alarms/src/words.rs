@@ -1,6 +1,8 @@
 //! Formats rules and notices as text and JSON.
 
-use crate::data::{Cause, Condition, End, Firing, Notice, Rule, Trouble};
+use crate::notice::Notice;
+use crate::rule::{Cause, Condition, Rule};
+use crate::series::record::{End, Firing, Trouble};
 use serde_json::{Value, json};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -38,6 +40,9 @@ fn causes(condition: &Condition) -> Vec<String> {
 /// Describes a cause, as in `above -15 °C` or `silent`.
 pub(crate) fn cause(condition: &Condition, cause: Cause) -> String {
     match limit(condition, cause) {
+        Some(_) if condition.is_state => {
+            if cause == Cause::Above { "on" } else { "off" }.to_owned()
+        }
         Some(limit) if cause == Cause::Above => format!("above {}", amount(limit, &condition.unit)),
         Some(limit) => format!("below {}", amount(limit, &condition.unit)),
         None => "silent".to_owned(),
@@ -71,9 +76,13 @@ pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
     let Condition { series, unit, .. } = condition;
     let over = match end(firing, notice) {
         None => {
+            let value = value.filter(|_| !condition.is_state);
             let detail = value.map(|value| amount(value, unit)).or_else(|| reason.clone());
             let detail = detail.map(|detail| format!(" ({detail})")).unwrap_or_default();
             return format!("Alarm {name}: {series} is {}{detail}.", cause(condition, *why));
+        }
+        Some(End::Back { value }) if condition.is_state => {
+            format!("{series} is {} again", if *value == 0.0 { "off" } else { "on" })
         }
         Some(End::Back { value }) => format!("{series} is back at {}", amount(*value, unit)),
         Some(End::Superseded) => {
@@ -85,7 +94,7 @@ pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
     format!("Alarm {name} is over: {over}.")
 }
 
-/// Builds the notice's JSON body. It depends only on the state, so it is identical on every leader.
+/// Builds the notice's JSON body. It depends only on the record, so it is identical on every leader.
 pub(crate) fn body(name: &str, firing: &Firing, notice: &Notice) -> Value {
     let Firing { id, condition, trouble, .. } = firing;
     let (event, end, value) = match end(firing, notice) {

@@ -7,7 +7,7 @@ use crate::{AppHost, Site, operations};
 use althing_address::Address;
 use althing_capsules::Capsules;
 use althing_context::records::check_name;
-use althing_context::{Feature, NodeContext, RunningNode, note_error, words::quoted};
+use althing_context::{Feature, NodeContext, RunningNode, Runs, Wake, words::quoted};
 use althing_extensions::{App, Extensions};
 use althing_operations::Operation;
 use althing_protocol::{Error, Result};
@@ -17,7 +17,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{Semaphore, watch};
-use tokio::time::sleep;
 
 const SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
 
@@ -109,17 +108,6 @@ impl Apps {
             self.announce();
         }
     }
-
-    async fn keep_sweeping(self: Arc<Self>) {
-        loop {
-            sleep(SWEEP_INTERVAL).await;
-            if self.node.realm.leads()
-                && let Err(error) = self.sessions.sweep().await
-            {
-                note_error(&error);
-            }
-        }
-    }
 }
 
 fn not_installed(name: &str) -> Error {
@@ -140,7 +128,9 @@ impl Feature for Apps {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        self.node.spawn("publishing the names of apps", Arc::clone(&self).keep_announcing());
-        self.node.spawn("deleting expired sign-ins", Arc::clone(&self).keep_sweeping());
+        self.node.spawn("publishing the names of apps", &self, Self::keep_announcing);
+        self.node.repeat("deleting expired sign-ins", Runs::OnLeader, &self, async |apps| {
+            apps.sessions.sweep().await.map(|_| Wake::After(SWEEP_INTERVAL))
+        });
     }
 }

@@ -17,7 +17,6 @@ use althing_operations::{
 use althing_protocol::{
     Error, Kind, PublicKey, Result, SYS, SecretKey, TOKEN_ROLE, is_prefix, sys, v1,
 };
-use althing_realm::access::is_shown;
 use futures::future::BoxFuture;
 use serde_json::json;
 use std::sync::Arc;
@@ -65,10 +64,9 @@ pub(crate) fn managing(name: &str) -> RequiredGrant {
 /// Returns the author's key. Fails if their token has expired or been revoked.
 fn valid_author_key(automations: &Automations, author: &Author) -> Result<PublicKey> {
     let key = author.key.parse()?;
-    let (grants, now_us) = automations.node.realm.grants()?;
     // Grants for everyone still match an expired or revoked token, so check it explicitly.
     let can_end = author.name.starts_with(TOKEN_ROLE) || author.name.starts_with("key:");
-    if can_end && !grants.names(&key, now_us) {
+    if can_end && !automations.node.realm.grantee(&key)?.is_named() {
         return Err(Error::denied(format!(
             "the token {} of its author was revoked or has expired; take the automation over, or set it again",
             author.name.trim_start_matches(TOKEN_ROLE)
@@ -84,11 +82,11 @@ pub(crate) fn denial(automations: &Automations, automation: &Automation) -> Opti
         let key = valid_author_key(automations, author)?;
         let realm = &automations.node.realm;
         realm.allow(&key, &managing(&rule.name))?;
-        let (grants, now_us) = realm.grants()?;
+        let grantee = realm.grantee(&key)?;
         for series in rule.all_series() {
             let required = althing_readings::need(series);
             realm.allow(&key, &required)?;
-            if !is_shown(&grants, &key, &required, now_us) {
+            if !grantee.is_shown(&required) {
                 // Check `get`, so that the error names the reserved method.
                 realm.allow(&key, &RequiredGrant::new(SYS, "get").at(required.path))?;
             }
@@ -126,7 +124,7 @@ pub(crate) async fn context(
     let Automation { rule, author, .. } = automation;
     let key = valid_author_key(automations, author)?;
     // Avoid the author's name, since names like `local` carry extra privileges on each node.
-    let caller = Caller { key, name: format!("automation {}", rule.name) };
+    let caller = Caller::new(key, format!("automation {}", rule.name));
     let authority =
         AutomationAuthority { automations: Arc::clone(automations), name: rule.name.clone() };
     let context = Context { caller, read: Freshness::Linearizable, authority: Arc::new(authority) };

@@ -4,9 +4,11 @@ pub use crate::{
     device::{
         Position, SafeState,
         answer::DeviceDemanded,
-        operations::{DeviceDemandInput, DeviceInput, DeviceSetInput, DeviceSwitchInput},
+        operations::{DeviceDemandInput, DeviceInput, DeviceSwitchInput},
+        settings::DeviceSetInput,
         shown::{DeviceExtension, DeviceList, DeviceRule, DeviceShown},
     },
+    edit::{RuleEdit, SetInput},
     operations::PauseInput,
     rule::{Action, AutomationRule, Condition, Silent, When, Window},
     shown::{AutomationDevice, AutomationEvent, AutomationList, AutomationShown},
@@ -18,7 +20,7 @@ pub use althing_alarms::api::NameInput;
 use althing_operations::{Nothing, Op};
 
 /// Sets an automation.
-pub const AUTOMATION_SET: Op<AutomationRule, AutomationShown> = Op::new("action:automation.set.v1");
+pub const AUTOMATION_SET: Op<SetInput, AutomationShown> = Op::new("action:automation.set.v1");
 /// Pauses or resumes an automation.
 pub const AUTOMATION_PAUSE: Op<PauseInput, AutomationShown> = Op::new("action:automation.pause.v1");
 /// Removes an automation.

@@ -1,15 +1,14 @@
 //! Normalises and validates submitted rules, so all interfaces produce the same automation.
 
-use crate::Automations;
 use crate::automation::{Author, Automation, State, Units};
-use crate::device::Position;
-use crate::operations::{SEE, caller_name, visibility_filter};
-use crate::rule::{AutomationRule, SERIES_MAX, Silent, When};
+use crate::operations::{SEE, visibility_filter};
+use crate::rule::{AutomationRule, Limits, When};
 use crate::times::{Place, Schedule};
 use crate::wiring::{House, Wiring, series_of};
+use crate::{Automations, patterns};
 use althing_alarms::series;
-use althing_context::{words::quoted, zone::Zone};
-use althing_operations::{Context, RequiredGrant};
+use althing_context::{records::NAME_BYTES_MAX, words::quoted, zone::Zone};
+use althing_operations::{Context, RequiredGrant, text::on_one_line};
 use althing_protocol::{Error, Kind, Result, SYS};
 use althing_realm::{Freshness, View, blocking};
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,7 +39,10 @@ pub(crate) async fn automation(
         units: draft.units(&rule).await?,
         switches: house.rules.get(&rule.name).map(|old| old.switches.clone()).unwrap_or_default(),
         rule,
-        author: Author { key: context.caller.key.to_string(), name: caller_name(&context.caller) },
+        author: Author {
+            key: context.caller.key.to_string(),
+            name: on_one_line(&context.caller.name, NAME_BYTES_MAX),
+        },
         zone,
         patterns,
         granted_paths: Vec::new(),
@@ -49,9 +51,6 @@ pub(crate) async fn automation(
     };
     house.wiring.connect(&mut automation);
     check_wiring(&automation, &house.wiring)?;
-    if would_switch_on_in_silence(&automation, house) {
-        automation.rule.silent = Some(Silent::Keep);
-    }
     Ok(automation)
 }
 
@@ -67,6 +66,13 @@ fn check_wiring(automation: &Automation, wiring: &Wiring) -> Result<()> {
             "a press is a single moment; give each button its own rule, without `crossing`",
         ));
     }
+    for (series, Limits { above, below }) in rule.limits() {
+        if wiring.kind_of(series).is_some_and(|kind| !kind.can_meet(above, below)) {
+            return Err(rule.invalid(&format!(
+                "{series} is only ever on or off, so its limit is never passed; write `--is on` or `--is off`"
+            )));
+        }
+    }
     for turns_on in [true, false] {
         for it in
             rule.actions_for(turns_on).into_iter().filter_map(|action| automation.switching(action))
@@ -80,24 +86,6 @@ fn check_wiring(automation: &Automation, wiring: &Wiring) -> Result<()> {
         }
     }
     Ok(())
-}
-
-/// Whether a silent sensor would turn on a device without a safe state, which released commands guarantee not to do.
-/// Existing rules keep their behaviour when saved again.
-fn would_switch_on_in_silence(automation: &Automation, house: &House) -> bool {
-    let rule = &automation.rule;
-    let is_stored = house
-        .rules
-        .get(&rule.name)
-        .is_some_and(|old| old.rule.silent.is_none() && old.rule.off == rule.off);
-    let ends_on = |switch: &String| {
-        !house.wiring.devices.contains_key(switch)
-            && automation.position_of(switch, false) == Some(Position::On)
-    };
-    matches!(rule.when, When::Limit { .. })
-        && rule.silent.is_none()
-        && !is_stored
-        && automation.switches.keys().any(ends_on)
 }
 
 struct Draft<'a> {
@@ -150,23 +138,16 @@ impl Draft<'_> {
     /// Returns the readable series that match `pattern`. Fails if there are none.
     async fn matching(&self, pattern: String) -> Result<BTreeSet<String>> {
         let may_read = series::read_filter(&self.automations.node.realm, self.context)?;
-        let inputs: Vec<_> = self.house.wiring.inputs.keys().map(|name| series_of(name)).collect();
+        let inputs = self.house.wiring.inputs.clone();
         let search = move |view: &View| {
-            let mut found = BTreeSet::new();
-            let mut take = |series: String| {
-                if found.len() <= SERIES_MAX && matches(&pattern, &series) && may_read(&series) {
-                    found.insert(series);
-                }
-            };
-            inputs.into_iter().for_each(&mut take);
-            althing_readings::each_series(view, |series| take(series.to_string()))?;
+            let found = patterns::find(view, &inputs, &pattern, may_read)?;
             if found.is_empty() {
                 let pattern = quoted(&pattern);
                 return Err(Error::not_found(format!(
                     "series {pattern}: matches nothing; `althing readings list` shows all series"
                 )));
             }
-            Ok(found)
+            Ok(found.into_keys().collect())
         };
         self.automations.node.read(Freshness::Local, search).await
     }
@@ -214,13 +195,4 @@ impl Draft<'_> {
             unit => unit,
         }
     }
-}
-
-/// Matches `series` against `pattern`, whose three segments may each contain one `*`.
-pub(crate) fn matches(pattern: &str, series: &str) -> bool {
-    let fits = |(wanted, part): (&str, &str)| match wanted.split_once('*') {
-        Some((start, end)) => part.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),
-        None => wanted == part,
-    };
-    pattern.split('/').count() == 3 && pattern.split('/').zip(series.split('/')).all(fits)
 }

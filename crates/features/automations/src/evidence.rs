@@ -54,7 +54,7 @@ impl Evidence {
     pub(crate) fn updated(&self, rule: &AutomationRule, samples: &Samples, is_on: bool) -> Self {
         let mut new = Self::default();
         for (series, sample) in rule.trigger_series().into_iter().zip(&samples.trigger) {
-            // Infer evidence from `is_on` if none is stored, as with older releases and devices without a safe state.
+            // Infer evidence from `is_on` if none is stored, as in old records and for devices without a safe state.
             let implied = (is_on && self.0.trigger.is_empty())
                 .then_some(Side { is_met: true, trust: Trust::Unverified });
             let old = self

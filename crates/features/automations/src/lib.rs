@@ -9,7 +9,7 @@
 //! Start with `decision`, the switching logic. `automation` applies a decision, `words` describes it, and `stored`
 //! defines the storage format. `acting` restricts actions to the author's permissions. `sensor` catches values between
 //! polls, and `evidence` tracks their reliability. `wiring` turns rule states into demands, which `device` resolves per
-//! device.
+//! device. `edit` and `draft` turn a request into a rule, and `patterns` keeps its wildcards current.
 //!
 //! Out of scope: reading sources and webhook URLs.
 
@@ -21,9 +21,11 @@ mod decision;
 mod device;
 mod draft;
 mod echoes;
+mod edit;
 mod evidence;
 mod history;
 mod operations;
+mod patterns;
 mod problems;
 mod recovery;
 mod rule;
@@ -45,11 +47,11 @@ use althing_alarms::Alarms;
 use althing_capsules::Capsules;
 use althing_context::records::{self, Records};
 use althing_context::{
-    Duty, Feature, NamedKey, NodeContext, ProblemKinds, Problems, RunningNode, Urgency,
+    Duty, Feature, NamedKey, NodeContext, ProblemKinds, Problems, RunningNode, Runs, Urgency,
 };
 use althing_mqtt::Mqtt;
-use althing_operations::Operation;
-use althing_protocol::{Error, Result};
+use althing_operations::{Context, Operation};
+use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::Freshness;
 use automation::Automation;
 use futures::future::BoxFuture;
@@ -64,6 +66,8 @@ pub struct Automations {
     /// Derives the signing keys from the realm keys.
     capsules: Arc<Capsules>,
     alarms: Arc<Alarms>,
+    /// They outlive a term, so that a deposed leader still records its last attempt.
+    runners: runner::Runners,
     running_node: OnceLock<Weak<dyn RunningNode>>,
     /// Serialises set and remove operations, which each span several log entries.
     changing: tokio::sync::Mutex<()>,
@@ -88,6 +92,7 @@ impl Automations {
             node,
             capsules: Arc::clone(capsules),
             alarms: Arc::clone(alarms),
+            runners: runner::Runners::default(),
             running_node: OnceLock::new(),
             changing: tokio::sync::Mutex::default(),
         });
@@ -112,7 +117,8 @@ impl Feature for Automations {
 
     fn start(self: Arc<Self>, node: Weak<dyn RunningNode>) {
         self.running_node.get_or_init(|| node);
-        self.node.spawn("evaluating the automations", watch::run(Arc::clone(&self)));
+        self.node.work("evaluating the automations", Runs::OnLeader, &self, watch::Watcher::new);
+        self.node.repeat("following wildcards", Runs::OnLeader, &self, patterns::follow);
     }
 
     fn problem_kinds(&self) -> ProblemKinds {
@@ -127,6 +133,18 @@ impl Feature for Automations {
         Box::pin(async move {
             Ok(Problems { present: problems::all(self).await?, pending: Vec::new() })
         })
+    }
+
+    fn estate(self: Arc<Self>, key: PublicKey) -> BoxFuture<'static, Result<Vec<String>>> {
+        Box::pin(operations::estate(self, key))
+    }
+
+    fn hand_over(
+        self: Arc<Self>,
+        from: PublicKey,
+        heir: Context,
+    ) -> BoxFuture<'static, Result<Vec<Result<String>>>> {
+        Box::pin(operations::hand_over(self, from, heir))
     }
 
     fn named_keys(&self) -> BoxFuture<'_, Result<Vec<NamedKey>>> {

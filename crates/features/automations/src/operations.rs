@@ -2,18 +2,20 @@
 
 use crate::acting::{self, MANAGE};
 use crate::automation::Automation;
+use crate::device::settings::{DeviceSetInput, Settings};
+use crate::edit::SetInput;
 use crate::history::EventKind;
-use crate::rule::AutomationRule;
 use crate::shown::{AutomationList, AutomationShown};
 use crate::{Automations, api, api::NameInput};
 use crate::{draft, problems, wiring::House};
 use althing_alarms::{check_name, series};
-use althing_context::{records::NAME_BYTES_MAX, titles::TitleKind, words::quoted};
+use althing_context::{Transaction, records::NAME_BYTES_MAX, titles::TitleKind, words::quoted};
 use althing_operations::{
-    Caller, Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
+    Caller, Context, GrantTemplate, Nothing, Operation, RequiredGrant, edit::overtaken,
+    text::on_one_line, with,
 };
-use althing_protocol::{Error, Result, SYS};
-use althing_realm::{Freshness, access::is_private};
+use althing_protocol::{Error, PublicKey, Result, SYS, v1};
+use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -44,15 +46,15 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::AUTOMATION_SET,
-            "Creates or replaces an automation. Also requires the grants to read its series and to run its actions.",
+            "Creates an automation, or changes the named fields of its rule. Also requires the grants to read its series and to run its actions.",
             managing(),
-            move |rule: &AutomationRule| edit_grant(&rule.name),
+            move |input: &SetInput| edit_grant(&input.rule.name),
             with(automations, set),
         )
         .example(rule.clone()),
         Operation::local_action(
             api::AUTOMATION_PAUSE,
-            "Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise.",
+            "Pauses or resumes an automation. A device that only it holds returns to its safe state.",
             managing(),
             move |input: &PauseInput| edit_grant(&input.name),
             with(automations, pause),
@@ -60,7 +62,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
         .example(json!({"name": "dry", "paused": true})),
         Operation::local_action(
             api::AUTOMATION_REMOVE,
-            "Removes an automation, and revokes its grants. Its device stays as it is, unless other rules want otherwise.",
+            "Removes an automation, and revokes its grants. A device that only it holds returns to its safe state.",
             managing(),
             move |input: &NameInput| edit_grant(&input.name),
             with(automations, remove),
@@ -109,15 +111,57 @@ async fn present_one(automations: &Automations, automation: Automation) -> Resul
     Ok(present(automations, vec![automation]).await?.remove(0))
 }
 
+async fn names_of_author(automations: &Automations, author: PublicKey) -> Result<Vec<String>> {
+    let all = automations.records.all(Freshness::Linearizable).await?.into_iter();
+    let own = all.filter(|(_, automation)| automation.author.key == author.to_string());
+    Ok(own.map(|(name, _)| name).collect())
+}
+
+fn described(name: &str) -> String {
+    format!("the automation {name}")
+}
+
+/// Names the rules of `author`.
+pub(crate) async fn estate(
+    automations: Arc<Automations>,
+    author: PublicKey,
+) -> Result<Vec<String>> {
+    Ok(names_of_author(&automations, author).await?.iter().map(|name| described(name)).collect())
+}
+
+/// Lets the caller of `heir` adopt the rules of `from`. Returns the name of each.
+pub(crate) async fn hand_over(
+    automations: Arc<Automations>,
+    from: PublicKey,
+    heir: Context,
+) -> Result<Vec<Result<String>>> {
+    let mut moved = Vec::new();
+    for name in names_of_author(&automations, from).await? {
+        let what = described(&name);
+        let adopted = set(Arc::clone(&automations), heir.clone(), SetInput::adoption(name)).await;
+        moved.push(adopted.map(|_| what));
+    }
+    Ok(moved)
+}
+
 async fn set(
     automations: Arc<Automations>,
     context: Context,
-    rule: AutomationRule,
+    input: SetInput,
 ) -> Result<AutomationShown> {
     check_is_member(&automations)?;
-    let name = rule.name.clone();
-    let house = House::read(&automations, Freshness::Linearizable).await?;
+    let name = input.rule.name.clone();
+    let mut house = House::read(&automations, Freshness::Linearizable).await?;
+    let rule = input.rule.apply(&automations, &context, &house)?;
+    let (devices, switchers) =
+        add_devices(&automations, &context, &mut house, input.devices).await?;
     let mut new = draft::automation(&automations, &context, &house, rule).await?;
+    if let Some(switch) = new.switches.keys().find(|it| !house.wiring.devices.contains_key(*it)) {
+        return Err(Error::conflict(format!(
+            "automation {name}: switches {switch}, which has no safe state yet; run `althing device safe {switch} STATE`, \
+             with off for a heater or a water valve, on for a freezer, none for a lamp or a lock"
+        )));
+    }
     let required = acting::check(&automations, &new).await?;
     for grant in &required {
         new.granted_paths.push(String::from_utf8_lossy(&grant.path).into_owned());
@@ -125,7 +169,16 @@ async fn set(
 
     let _changing = automations.changing.lock().await;
     let mut others = automations.records.all(Freshness::Linearizable).await?;
-    others.remove(&name);
+    let seen = house.rules.get(&name).map(|old| &old.rule);
+    let check_is_unchanged = |stored: Option<&Automation>| {
+        let mut stored = stored.cloned();
+        stored.iter_mut().for_each(|stored| house.wiring.connect(stored));
+        match stored.as_ref().map(|stored| &stored.rule) == seen {
+            true => Ok(()),
+            false => Err(overtaken(format_args!("automation {name}"))),
+        }
+    };
+    check_is_unchanged(others.remove(&name).as_ref())?;
     if others.len() >= AUTOMATIONS_MAX {
         return Err(Error::exhausted(format!(
             "automation {name}: the realm has {AUTOMATIONS_MAX} automations, which is the limit; remove one with `althing automation rm`"
@@ -135,18 +188,48 @@ async fn set(
         acting::set_grants(&automations, &context, &name, required).await?;
     }
 
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
     let mut merge = |old: Option<Automation>| {
+        check_is_unchanged(old.as_ref())?;
         let mut automation = new.clone();
         if let Some(old) = old {
             automation.is_paused = old.is_paused;
             automation.state = old.into_state_for(&new.rule, now_ms);
         }
         automation.restart(now_ms);
-        Some(automation)
+        Ok(Some(automation))
     };
-    let stored = automations.records.replace(&name, &mut merge).await?;
+    let stored = automations.records.try_replace(&name, &mut merge, &devices).await?;
+    context.submit_each(switchers).await?;
     present_one(&automations, stored.ok_or_else(|| not_found(&name))?).await
+}
+
+/// Adds the devices of `inputs` to `house`. Returns the writes that store them, and the grants that go with them.
+async fn add_devices(
+    automations: &Automations,
+    context: &Context,
+    house: &mut House,
+    inputs: Vec<DeviceSetInput>,
+) -> Result<(Transaction, Vec<v1::Instruction>)> {
+    let mut writes = Transaction::default();
+    let mut grants = Vec::new();
+    for input in inputs {
+        let settings = Settings::check(automations, context, input).await?;
+        let DeviceSetInput { name, safe, .. } = &settings.input;
+        match house.wiring.devices.get(name) {
+            Some(device) if device.safe == *safe => {}
+            Some(_) => return Err(overtaken(format_args!("safe state of {name}"))),
+            None => {
+                let device = settings.applied_to(None);
+                writes = automations.devices.create(writes, name, &device)?;
+                house.wiring.devices.insert(name.clone(), device);
+            }
+        }
+        // Each device may bring the preset of an unused role.
+        let new: Vec<_> = settings.grants.into_iter().filter(|it| !grants.contains(it)).collect();
+        grants.extend(new);
+    }
+    Ok((writes, grants))
 }
 
 async fn pause(
@@ -157,9 +240,9 @@ async fn pause(
     let PauseInput { name, paused } = input;
     check_is_member(&automations)?;
     find(&automations, &context, &name).await?;
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
     let verb = if paused { "Paused" } else { "Resumed" };
-    let note = format!("{verb} by {}.", caller_name(&context.caller));
+    let note = format!("{verb} by {}.", caller_name(&automations, &context.caller).await?);
     let change = |automation: &mut Automation| {
         if paused != automation.is_paused || automation.state.is_stopped {
             automation.is_paused = paused;
@@ -244,20 +327,16 @@ pub(crate) fn visibility_filter(
     context: &Context,
 ) -> Result<impl Fn(&Automation) -> bool + use<>> {
     let may_read = series::read_filter(&automations.node.realm, context)?;
-    let (grants, now_us) = automations.node.realm.grants()?;
-    let caller = context.caller.key;
-    let is_hidden = move |path: &String| {
-        let required = RequiredGrant::new(SYS, "get").at(path.as_str());
-        is_private(&grants, path.as_bytes(), now_us) && !grants.allows(&caller, &required, now_us)
-    };
+    let (privacy, context) = (automations.node.realm.privacy()?, context.clone());
+    let is_hidden = move |path: &String| privacy.is_closed(&context, path);
     Ok(move |automation: &Automation| {
         automation.rule.all_series().into_iter().all(|series| may_read(series))
             && !automation.granted_paths.iter().any(&is_hidden)
     })
 }
 
-pub(crate) fn caller_name(caller: &Caller) -> String {
-    on_one_line(&caller.name, NAME_BYTES_MAX)
+pub(crate) async fn caller_name(automations: &Automations, caller: &Caller) -> Result<String> {
+    Ok(on_one_line(&automations.node.name_of(caller).await?, NAME_BYTES_MAX))
 }
 
 pub(crate) fn check_is_member(automations: &Automations) -> Result<()> {

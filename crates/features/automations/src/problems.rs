@@ -3,13 +3,13 @@
 use crate::automation::Automation;
 use crate::evidence::Trust;
 use crate::rule::When;
-use crate::wiring::{House, Wiring, series_of};
-use crate::{Automations, acting, device, draft};
+use crate::wiring::{House, Wiring};
+use crate::{Automations, acting, device, patterns};
 use althing_context::{Problem, records::NAME_BYTES_MAX, titles::TitleKind};
 use althing_mqtt::{Deafness, Reception};
 use althing_operations::text::on_one_line;
 use althing_protocol::Result;
-use althing_realm::{Freshness, View, access::is_private, now_us};
+use althing_realm::{Freshness, Realm, View, now_us};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Collects device problems, followed by automation problems.
@@ -54,18 +54,15 @@ pub(crate) async fn deaf_rules(
 ) -> Result<BTreeMap<String, String>> {
     let is_cut_off = !house.rules.is_empty() && automations.mqtt.is_cut_off(now_us()).await?;
     let house = Arc::clone(house);
-    let (grants, _) = automations.node.realm.grants()?;
+    let realm = Arc::clone(&automations.node.realm);
     let read = move |view: &View| {
         let reception = Reception::read(view)?;
         let mut deaf = BTreeMap::new();
         for (name, automation) in house.rules.iter().filter(|(_, automation)| !automation.is_paused)
         {
-            for series in automation
-                .rule
-                .all_series()
-                .into_iter()
-                .filter(|it| house.wiring.kind_of(it).is_some())
-            {
+            let is_input = |series: &&String| house.wiring.kind_of(series).is_some();
+            let mut unheard = None;
+            for series in automation.rule.all_series().into_iter().filter(is_input) {
                 let cause = is_cut_off.then_some(Deafness::Undelivered).or(reception.deafness(
                     view,
                     series,
@@ -78,27 +75,44 @@ pub(crate) async fn deaf_rules(
                 deaf.extend(
                     cause.map(|cause| (name.clone(), format!("{series} {}", cause.explanation()))),
                 );
-            }
-            let watched = automation.rule.trigger_series();
-            let is_new = |series: &String| {
-                !watched.contains(&series)
-                    && !is_private(&grants, &althing_readings::need(series).path, now_us())
-            };
-            for pattern in &automation.patterns {
-                if house
-                    .wiring
-                    .inputs
-                    .keys()
-                    .map(|name| series_of(name))
-                    .any(|series| draft::matches(pattern, &series) && is_new(&series))
-                {
-                    deaf.insert(name.clone(), format!("{pattern} matches an input that was added later; set the rule again to include it"));
+                if althing_readings::reading(view, &series.parse()?)?.is_none() {
+                    unheard = Some(format!(
+                        "{series} has never sent a message; trigger it once, and check its topic with `althing mqtt`"
+                    ));
                 }
+            }
+            if let Some(warning) = unheard.or(left_out(&realm, view, &house.wiring, automation)?) {
+                deaf.entry(name.clone()).or_insert(warning);
             }
         }
         Ok(deaf)
     };
     automations.node.read(Freshness::Local, read).await
+}
+
+/// Warns of a series that matches a wildcard of `automation`, but cannot join it. Blocks.
+fn left_out(
+    realm: &Realm,
+    view: &View,
+    wiring: &Wiring,
+    automation: &Automation,
+) -> Result<Option<String>> {
+    let privacy = realm.privacy()?;
+    for pattern in &automation.patterns {
+        let expanded = automation.expanded(realm, view, &wiring.inputs)?;
+        let watched = expanded.rule.trigger_series();
+        let is_missing = |series: &str| {
+            watched.iter().all(|other| *other != series)
+                && !privacy.is_private(&althing_readings::need(series).path)
+        };
+        if !patterns::find(view, &wiring.inputs, pattern, is_missing)?.is_empty() {
+            return Ok(Some(format!(
+                "{pattern} matches a sensor that the rule cannot include, for its unit, its kind, its author's rights or the \
+                 number of series; give that sensor its own rule"
+            )));
+        }
+    }
+    Ok(None)
 }
 
 impl Automation {
@@ -172,8 +186,8 @@ impl Fault {
             ),
             Self::Deaf => (
                 "may not hear its sensor",
-                "It may have missed a message, or may miss the next one.",
-                FIND_OUT,
+                "A sensor has never been heard, or a message of it may get lost.",
+                "Trigger the sensor once. If that does not help, find out why.",
             ),
             Self::Undated => (
                 "is waiting for a fresh reading",

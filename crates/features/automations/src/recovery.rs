@@ -17,7 +17,7 @@ pub(crate) async fn settle(automations: &Automations) -> Result<()> {
     if index == 0 {
         return Ok(());
     }
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
     for (switch, device) in &wiring.devices {
         if device.recovery < index {
             let change = |device: &mut Device| device.recover(index, now_ms);

@@ -19,7 +19,7 @@ pub(crate) const SERIES_MAX: usize = 64;
 /// Maximum number of `on` and `off` actions combined.
 const ACTIONS_MAX: usize = 32;
 
-/// The rule of an automation. It replaces any existing rule with this name.
+/// The rule of an automation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AutomationRule {
@@ -46,8 +46,8 @@ pub struct AutomationRule {
     /// The minimum time between two actions.
     #[serde(default)]
     pub gap_seconds: u64,
-    /// Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
-    /// set.
+    /// Additional series to compare with the limit in `when`. A `*` in any trigger series stands for all that match,
+    /// now or later.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub also_series: Vec<String>,
     /// Whether all trigger series must be beyond the limit. By default, one is enough.
@@ -88,7 +88,7 @@ pub enum When {
     /// Runs `on` every day at the time in `at`, and `off` at the time in `until`.
     Time { at: String, until: Option<String> },
     /// On while there is a problem whose id starts with `id`.
-    // Released clients and stored rules call this trigger `need`.
+    // Clients and stored rules call this trigger `need`.
     #[serde(rename = "need")]
     Problem { id: Option<String> },
 }
@@ -106,7 +106,7 @@ pub struct Window {
 /// A condition on another series. A series without a value fails it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-// Released clients know this type as `Proviso`.
+// The generated clients know the type by this name.
 #[schemars(rename = "Proviso")]
 pub struct Condition {
     /// `NODE/PLUGIN/NAME`.
@@ -190,6 +190,19 @@ impl AutomationRule {
     pub fn all_series(&self) -> Vec<&String> {
         let of_conditions = self.conditions().map(|condition| &condition.series);
         self.trigger_series().into_iter().chain(of_conditions).collect()
+    }
+
+    /// Returns each comparison that the rule waits for, with its series.
+    pub(crate) fn limits(&self) -> Vec<(&String, Limits)> {
+        let mut all: Vec<_> = self.conditions().map(|it| (&it.series, it.limits())).collect();
+        if let When::Limit { above, below, release, .. } = self.when {
+            let on = Limits { above, below };
+            for series in self.trigger_series() {
+                all.push((series, on));
+                all.extend(release.map(|release| (series, on.opposite_at(release))));
+            }
+        }
+        all
     }
 
     /// Whether `value` meets the limit, applying the release value as hysteresis if `was_met`. `None` for other trigger

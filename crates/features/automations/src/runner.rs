@@ -116,7 +116,7 @@ struct Run<'a> {
 impl Run<'_> {
     async fn outcome(&self, place: usize, action: &Action) -> Result<Outcome> {
         let Self { automations, wiring, automation, switch } = *self;
-        let age_ms = automations.node.log_time_ms()?.saturating_sub(switch.at_ms);
+        let age_ms = automations.node.log_time_ms().saturating_sub(switch.at_ms);
         let is_press = switch.turns_on && wiring.watches_button(automation);
         if is_press && action.is_message() && age_ms > PRESS_AGE_US_MAX / 1_000 {
             return Ok(Outcome::Dropped { reason: "the press is too long ago".into() });
@@ -176,7 +176,7 @@ async fn record(
     outcomes: &Outcomes,
     is_reported: bool,
 ) -> Result<()> {
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
     let error = outcomes.values().find_map(|outcome| outcome.as_ref().err());
     let attempt = if error.is_none() { Attempt::Succeeded } else { Attempt::Failed };
     let change = |automation: &mut Automation| {

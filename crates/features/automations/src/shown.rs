@@ -2,22 +2,25 @@
 
 use crate::{automation::Automation, history::Event, rule::AutomationRule, words};
 use crate::{device::SafeState, wiring::House};
+use althing_operations::edit::revision;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// An automation with its current state.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
-// Keep the schema name that released clients use.
+// The generated clients know the type by this name.
 #[schemars(rename = "Automation")]
 pub struct AutomationShown {
     /// Its rule.
     pub rule: AutomationRule,
+    /// Identifies this version of the rule, for a later change.
+    #[serde(default)]
+    pub revision: String,
     /// A human-readable description of the rule.
     pub sentence: String,
     /// The name of its author.
     pub by: String,
     /// The public key of its author, in hexadecimal.
-    #[serde(default)] // An older node lacks the field.
     pub author: String,
     /// Why the author is no longer allowed to run it, if so. Whoever sets the rule again becomes the author.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -113,6 +116,7 @@ impl Automation {
                 || house.wiring.devices.values().any(|it| it.owes_to(&self.rule.name)),
             failure: self.state.failure,
             history: self.state.history.events.into_iter().map(event).collect(),
+            revision: revision(&self.rule),
             rule: self.rule,
             by: self.author.name,
             author: self.author.key,

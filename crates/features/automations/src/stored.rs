@@ -1,8 +1,7 @@
-//! Storage format for automations, version 1. Older releases drop the optional fields when writing, which causes no
-//! permanent loss.
+//! Storage format for automations, version 1.
 //!
-//! The rule is stored in the input format of `action:automation.set.v1`, omitting unused fields. Older releases reject
-//! unknown rule fields, so they report a newer rule and leave it untouched instead of misreading it.
+//! The rule is stored in the input format of `action:automation.set.v1`, omitting unused fields. Unknown rule fields are
+//! rejected, so a node reports a newer rule and leaves it untouched instead of misreading it.
 
 use crate::automation::{Author, Automation, State, Switch, Units};
 use crate::decision::Memory;

@@ -3,8 +3,8 @@
 use crate::automation::{Automation, Units};
 use crate::decision::{LastActions, Situation};
 use crate::history::EventKind;
-use crate::rule::{AutomationRule, Inputs};
-use crate::{Automations, draft, shown::AutomationEvent, wiring::House};
+use crate::rule::Inputs;
+use crate::{Automations, draft, edit::RuleEdit, shown::AutomationEvent, wiring::House};
 use althing_alarms::series::Observation;
 use althing_context::RunningNode;
 use althing_operations::Context;
@@ -32,8 +32,8 @@ type Past = BTreeMap<u64, Observation>;
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TryInput {
-    /// The rule. Its actions are not run, and require no grant.
-    pub rule: AutomationRule,
+    /// The rule, or changes to a stored one. Its actions are not run, and require no grant.
+    pub rule: RuleEdit,
     /// How many days to look back, 1 to 31. Default: 7.
     pub days: Option<u64>,
 }
@@ -56,13 +56,14 @@ pub(crate) async fn run(
     if !(1..=DAYS_MAX).contains(&days) {
         return Err(Error::invalid(format!("days: expected 1 to {DAYS_MAX}, got {days}")));
     }
-    if input.rule.watches_problems() {
+    let house = House::read(&automations, context.read).await?;
+    let rule = input.rule.apply(&automations, &context, &house)?;
+    if rule.watches_problems() {
         return Err(Error::invalid(
             "rule: cannot be tried, because past problems are not recorded; only a rule on a series or a time can",
         ));
     }
-    let house = House::read(&automations, context.read).await?;
-    let automation = draft::automation(&automations, &context, &house, input.rule).await?;
+    let automation = draft::automation(&automations, &context, &house, rule).await?;
     let days_max = SERIES_DAYS_MAX / automation.rule.all_series().len().max(1) as u64;
     if days > days_max {
         return Err(Error::invalid(format!(
@@ -70,7 +71,7 @@ pub(crate) async fn run(
         )));
     }
     let node = automations.running_node()?;
-    let to_ms = automations.node.log_time_ms()?;
+    let to_ms = automations.node.log_time_ms();
     let from_ms = to_ms.saturating_sub(days * DAY_MS);
     let mut past = Inputs::<Vec<Past>>::default();
     for series in automation.rule.trigger_series() {

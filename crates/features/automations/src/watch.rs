@@ -3,77 +3,84 @@
 use crate::Automations;
 use crate::automation::Automation;
 use crate::decision::{LastActions, Situation};
-use crate::device::{Controller, Device, Reports};
+use crate::device::{Controller, Reports};
 use crate::rule::When;
-use crate::runner::Runners;
 use crate::sensor::{PolledSamples, Scene, Sensors};
 use crate::wiring::{House, Wiring};
 use althing_alarms::ProblemSubscription;
 use althing_alarms::series::Now;
-use althing_context::records::Changes;
+use althing_context::{Wake, Worker, note_error};
 use althing_mqtt::Reception;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const EAGER_INTERVAL: Duration = Duration::from_millis(100);
 
-pub(crate) async fn run(automations: Arc<Automations>) {
-    // The runners outlive a term, so that a deposed leader still records its last attempt.
-    let runners = Runners::default();
-    let lead = || async {
-        let mut term = Term::new(&automations, &runners);
-        loop {
-            if let Err(error) = term.poll().await {
-                althing_context::note_error(&error);
-            }
-            sleep(if term.controller.is_eager() { EAGER_INTERVAL } else { POLL_INTERVAL }).await;
+/// Evaluates the rules during one term as leader.
+pub(crate) struct Watcher {
+    automations: Arc<Automations>,
+    /// Present once the requests from before the last recovery have been ended.
+    term: Option<Term>,
+}
+
+impl Watcher {
+    pub(crate) fn new(automations: Arc<Automations>) -> Self {
+        Self { automations, term: None }
+    }
+}
+
+impl Worker for Watcher {
+    async fn round(&mut self) -> Result<Wake> {
+        let Automations { records, devices, .. } = &*self.automations;
+        let term = match &mut self.term {
+            Some(term) => term,
+            None => self.term.insert(Term::begin(&self.automations).await?),
+        };
+        let stored = records.all(Freshness::Local).await?;
+        let is_idle = stored.is_empty() && devices.all(Freshness::Local).await?.is_empty();
+        // A failure of one rule or device must not slow down the others.
+        if let Err(error) = term.poll(stored).await {
+            note_error(&error);
         }
-    };
-    automations.node.while_leader(lead).await;
+        Ok(match term.controller.is_eager() {
+            _ if is_idle => Wake::OnChange(POLL_INTERVAL),
+            true => Wake::After(EAGER_INTERVAL),
+            false => Wake::After(POLL_INTERVAL),
+        })
+    }
 }
 
 /// In-memory state for one term as leader.
-struct Term<'a> {
-    automations: &'a Arc<Automations>,
-    runners: &'a Runners,
+struct Term {
+    automations: Arc<Automations>,
     started: Instant,
-    changes: Changes<'a, Automation>,
     /// Sensor state by automation name.
     sensors: BTreeMap<String, Sensors>,
-    device_changes: Changes<'a, Device>,
     controller: Controller,
-    /// Whether the requests from before the last recovery have been ended.
-    is_settled: bool,
     /// Present while a rule watches problems.
     problems: Option<ProblemSubscription>,
 }
 
-impl<'a> Term<'a> {
-    fn new(automations: &'a Arc<Automations>, runners: &'a Runners) -> Self {
-        Self {
-            automations,
-            runners,
+impl Term {
+    async fn begin(automations: &Arc<Automations>) -> Result<Self> {
+        let controller = Controller::new(&automations.devices.all(Freshness::Linearizable).await?);
+        crate::recovery::settle(automations).await?;
+        Ok(Self {
+            automations: Arc::clone(automations),
             started: Instant::now(),
-            changes: automations.records.subscribe(),
             sensors: BTreeMap::new(),
-            device_changes: automations.devices.subscribe(),
-            controller: Controller::new(),
-            is_settled: false,
+            controller,
             problems: None,
-        }
+        })
     }
 
     /// Evaluates each active automation once, and then each device.
-    async fn poll(&mut self) -> Result<()> {
-        let Automations { node, alarms, .. } = &**self.automations;
-        if !self.is_settled {
-            crate::recovery::settle(self.automations).await?;
-            self.is_settled = true;
-        }
-        let stored = self.wait_for_work().await?;
+    async fn poll(&mut self, stored: BTreeMap<String, Automation>) -> Result<()> {
+        let automations = Arc::clone(&self.automations);
+        let Automations { node, alarms, .. } = &*automations;
         if stored.values().any(|automation| automation.rule.watches_problems()) {
             self.problems.get_or_insert_with(|| alarms.subscribe_to_problems());
         } else {
@@ -81,7 +88,7 @@ impl<'a> Term<'a> {
         }
         let last_actions = &last_actions(stored.values());
         let watched_ms = self.started.elapsed().as_millis() as u64;
-        let now_ms = node.log_time_ms()?;
+        let now_ms = node.log_time_ms();
         let Observed { mut house, sights, reports } =
             self.observe(stored.clone(), Now { watched_ms, log_ms: now_ms }).await?;
 
@@ -99,24 +106,7 @@ impl<'a> Term<'a> {
             new.evaluate(&sights.samples, Situation { last_actions, is_safe_when_on, now_ms });
             result = result.and(self.conclude(&name, &stored[&name], new, &sights, now_ms).await);
         }
-        result.and(self.controller.poll(self.automations, &house, reports, now_ms).await)
-    }
-
-    /// Waits until any automation or device exists, then returns the automations.
-    async fn wait_for_work(&mut self) -> Result<BTreeMap<String, Automation>> {
-        let Automations { records, devices, .. } = &**self.automations;
-        loop {
-            let all = records.all(Freshness::Local).await?;
-            if !all.is_empty() || !devices.all(Freshness::Local).await?.is_empty() {
-                return Ok(all);
-            }
-            self.sensors.clear();
-            self.problems = None;
-            tokio::select! {
-                changed = self.changes.changed() => changed?,
-                changed = self.device_changes.changed() => changed?,
-            }
-        }
+        result.and(self.controller.poll(&automations, &house, reports, now_ms).await)
     }
 
     /// Reads all series at the same log index.
@@ -125,7 +115,7 @@ impl<'a> Term<'a> {
         mut rules: BTreeMap<String, Automation>,
         now: Now,
     ) -> Result<Observed> {
-        let wiring = Wiring::read(self.automations, Freshness::Local).await?;
+        let wiring = Wiring::read(&self.automations, Freshness::Local).await?;
         let mut sensors = std::mem::take(&mut self.sensors);
         sensors.retain(|name, _| rules.get(name).is_some_and(Automation::is_active));
         let reported_us = self.controller.seen_us.clone();
@@ -169,7 +159,7 @@ impl<'a> Term<'a> {
             sensors.mark_seen(sights);
         }
         if new.state.is_pending {
-            self.runners.start(self.automations, name.to_owned());
+            self.automations.runners.start(&self.automations, name.to_owned());
         }
         for partner in new.state.memory.echoes.partners.iter().filter(|_| new.state.is_stopped) {
             records.update(partner, |other| other.state.stop(name, now_ms)).await?;

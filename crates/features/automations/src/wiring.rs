@@ -1,6 +1,6 @@
 //! Connects rules to the devices that they switch.
 //!
-//! For compatibility, a rule stores each command's topic and payload. It also records which switch the command targets,
+//! A rule stores each command's topic and payload. It also records which switch the command targets,
 //! so that it can follow topic changes.
 
 use crate::automation::Automation;
@@ -54,7 +54,7 @@ impl Wiring {
     }
 
     pub(crate) fn input_of(&self, series: &str) -> Option<&Input> {
-        self.inputs.get(series.strip_prefix(NODE)?.strip_prefix('/')?)
+        althing_mqtt::input_of(&self.inputs, series)
     }
 
     pub(crate) fn kind_of(&self, series: &str) -> Option<InputKind> {
@@ -158,17 +158,18 @@ impl Wiring {
         } else if safe.is_some() && wanted != safe && is_about_to_switch {
             // Delays may postpone entering the safe state, but must never cause leaving it.
             let is_there = self.devices.get(switch)?.position() == safe;
-            (
-                safe.filter(|_| is_there && automation.position_of(switch, !state.is_on) == safe)?,
-                Ground::Rest,
-            )
+            match safe.filter(|_| is_there && automation.position_of(switch, !state.is_on) == safe)
+            {
+                Some(safe) => (safe, Ground::Rest),
+                None => (wanted?, Ground::Waiting),
+            }
         } else if safe.is_none() && state.has_silent_series && !state.is_on && rule.silent.is_none()
         {
             // No fallback is configured for a silent sensor, and "off" could unlock a door.
             return None;
         } else if state.explanation.is_empty() && wanted != safe {
             // The rule has not been evaluated yet.
-            return None;
+            (safe.and(wanted)?, Ground::Waiting)
         } else {
             (wanted?, if state.is_on { Ground::Trigger } else { Ground::Rest })
         };

@@ -15,8 +15,7 @@ use std::time::Duration;
 /// Length limit for the generic description of an operation.
 const ACTION_CHARS_MAX: usize = 160;
 
-pub(crate) const DEVICE_LEFT_ON: &str =
-    "The previous rule was on, and its device has been left on. Switch it off yourself.";
+pub(crate) const DEVICE_LEFT_ON: &str = "The previous rule was on. Unless its device has a safe state, that has been left on, so switch it off yourself.";
 pub(crate) const REPLACES_UNCONFIRMED: &str = "This replaces an action that was not confirmed.";
 pub(crate) const ACTION_CHANGED: &str =
     "The action for its present state has changed, and is run now.";

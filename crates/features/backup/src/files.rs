@@ -94,7 +94,7 @@ pub fn without(
     // Use only the message, since the full error quotes a line that may contain a secret.
     let broken =
         |error: toml::de::Error| Error::invalid(format!("{SETTINGS}: {}", error.message()));
-    let mut table: Table = text_of(SETTINGS, settings.clone())?.parse().map_err(broken)?;
+    let mut table: Table = text_of(SETTINGS, &settings)?.parse().map_err(broken)?;
     let mut gone = Vec::new();
     table.retain(|section, keys| {
         let Some(keys) = keys.as_table_mut() else { return true };

@@ -6,12 +6,14 @@
 //!   archive/   stream storage: a file, a folder, a bucket         schedule/  backups by the clock, retention
 //!   recovery   the key that opens backups                         operation  `action:backup.take.v1`
 //!   extract    single capsules come back as bytes                 heartbeat  a webhook hears of good backups
+//!   clear      the places that hold unencrypted backups
 //! ```
 //!
 //! Out of scope: HTTP, tokens and node settings.
 
 pub mod api;
 pub mod archive;
+mod clear;
 mod extract;
 pub mod files;
 mod heartbeat;
@@ -23,6 +25,5 @@ mod take;
 mod unpack;
 
 pub use extract::Extraction;
-pub use operation::operation;
 pub use take::{Backups, Request, Taken};
 pub use unpack::{Source, Unpacked};

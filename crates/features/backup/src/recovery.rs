@@ -1,16 +1,29 @@
 //! The recovery key: a second founder's key, whose secret half is on paper. Backups are encrypted to it.
 //!
 //! The key is marked by a grant for `sys/recovery`, a method that does not exist. A grant is used because setting one
-//! needs permission, it can be part of the genesis, and all released nodes accept it.
+//! needs permission, and it can be part of the genesis.
+
+pub(crate) mod operations;
 
 use althing_capsules::{Capsules, path::RESERVED};
-use althing_protocol::{PublicKey, Result, SYS, v1};
+use althing_protocol::{Error, PublicKey, Result, SYS, SecretKey, v1};
 use althing_realm::{Freshness, GrantTable, Realm, View};
+use bip39::Mnemonic;
 use parking_lot::Mutex;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The method of the grant that marks the recovery key.
 const MARK: &str = "recovery";
+
+/// Encodes a recovery key's seed and a checksum as 24 English BIP-39 words.
+///
+/// # Errors
+/// `internal`, if the library rejects the seed.
+pub fn words(key: &SecretKey) -> Result<Vec<&'static str>> {
+    let words = Mnemonic::from_entropy(key.seed().as_slice())
+        .map_err(|error| Error::internal(format!("words of the key: {error}")))?;
+    Ok(words.words().collect())
+}
 
 /// The recovery key of the realm in `view`, if the realm has one. Reads the disk.
 pub fn of(realm: &Realm, view: &View) -> Result<Option<PublicKey>> {
@@ -84,7 +97,6 @@ fn lasting(subject: &str, program: &str, method: &str) -> v1::Grant {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use althing_protocol::SecretKey;
 
     fn key(n: u8) -> PublicKey {
         SecretKey::from_seed(&[n; 32]).public()

@@ -48,7 +48,7 @@ impl Downloads {
     /// # Errors
     /// `denied` if the ticket is forged or expired.
     pub async fn ticket(&self, address: &str) -> Result<Ticket> {
-        let (_, now_us) = self.capsules.realm().grants()?;
+        let now_us = self.capsules.realm().log_time_us();
         Ticket::read(&self.capsules, address, now_us).await
     }
 

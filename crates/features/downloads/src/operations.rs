@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_capsules::{FilePath, FolderPath, need};
 use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
-use althing_protocol::{EXTENSION_ROLE, Error, Result, SYS};
+use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -23,7 +23,7 @@ pub fn operations(downloads: &Arc<Downloads>) -> Vec<Operation> {
             GrantTemplate::new(SYS, "get").at("path"),
             |input: &DownloadFileInput| Ok(need("get", &FilePath::parse(&input.path)?)),
             with(downloads, file),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/clip.mp4", "inline": true})),
         Operation::query(
             "query:download.zip.v1",
@@ -32,7 +32,7 @@ pub fn operations(downloads: &Arc<Downloads>) -> Vec<Operation> {
             // The listing checks access, because a guest with a link to selected files has no grant for their folder.
             |_: &DownloadZipInput| Ok(None::<RequiredGrant>),
             with(downloads, zip),
-        )
+        ).paths(&["folder", "paths"])
         .example(json!({"folder": "/photos/2026/"})),
     ]
 }
@@ -122,14 +122,14 @@ async fn issue(
     context: &Context,
     target: Target,
 ) -> Result<DownloadAddress> {
-    let (grants, now_us) = downloads.capsules.realm().grants()?;
+    let realm = downloads.capsules.realm();
     // Downloads require a caller with a token, so an extension's URL would never work.
-    if grants.roles(&context.caller.key).any(|role| role.starts_with(EXTENSION_ROLE)) {
+    if realm.grantee(&context.caller.key)?.extension().is_some() {
         return Err(Error::denied(
             "download address: an extension cannot make one; read the file with query:capsule.read.v1",
         ));
     }
-    let expires_us = now_us + ADDRESS_LIFE_US;
+    let expires_us = realm.log_time_us() + ADDRESS_LIFE_US;
     let ticket = Ticket::new(&context.caller, target, expires_us);
     Ok(DownloadAddress { address: ticket.address(&downloads.capsules).await?, expires_us })
 }

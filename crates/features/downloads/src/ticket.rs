@@ -20,6 +20,8 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'
 pub struct Ticket {
     key: [u8; 32],
     caller: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    device: Option<[u8; 32]>,
     expires_us: u64,
     pub(crate) target: Target,
 }
@@ -33,12 +35,22 @@ pub(crate) enum Target {
 
 impl Ticket {
     pub(crate) fn new(caller: &Caller, target: Target, expires_us: u64) -> Self {
-        Self { key: caller.key.0, caller: caller.name.clone(), expires_us, target }
+        Self {
+            key: caller.key.0,
+            caller: caller.name.clone(),
+            device: caller.device.map(|key| key.0),
+            expires_us,
+            target,
+        }
     }
 
     /// The caller whose token and grants authorize the download.
     pub fn caller(&self) -> Caller {
-        Caller { key: PublicKey(self.key), name: self.caller.clone() }
+        Caller {
+            key: PublicKey(self.key),
+            name: self.caller.clone(),
+            device: self.device.map(PublicKey),
+        }
     }
 
     /// The name under which a browser saves the download, percent-encoded.

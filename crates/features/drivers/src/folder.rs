@@ -125,7 +125,7 @@ pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
 
 /// Reads a hand-edited text file.
 pub(crate) fn read_text(path: &Path, bytes_max: u64) -> Result<String, String> {
-    text_of(&path.display().to_string(), read(path, bytes_max)?).map_err(|error| error.message)
+    text_of(&path.display().to_string(), &read(path, bytes_max)?).map_err(|error| error.message)
 }
 
 /// Writes a file atomically, because the machine may lose power at any time.

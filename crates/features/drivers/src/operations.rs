@@ -59,6 +59,7 @@ pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
             RequiredGrant::new(PROGRAM, "board_fault"),
             with(&shared, |shared, _, input| ready(fault(shared.as_deref(), input))),
         )
+        .works_alone()
         .example(json!({"device": "bme680", "fault": "unplugged"})),
     ]
 }

@@ -1,7 +1,6 @@
 //! Parses user-edited TOML files, with one-line errors suitable for lists and the web page.
 
 use althing_operations::text::on_one_line;
-use althing_protocol::parser_words;
 use serde::de::DeserializeOwned;
 use std::path::Path;
 
@@ -27,7 +26,7 @@ pub(crate) fn parse<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, P
         let quote = on_one_line(&source_line, QUOTE_CHARS_MAX);
         let cause = on_one_line(&cause(&error), CAUSE_CHARS_MAX);
         let message = format!("{}, line {line} (`{quote}`): {cause}", path.display());
-        ParseError { message: parser_words(text, message), source_line }
+        ParseError { message, source_line }
     })
 }
 

@@ -5,7 +5,7 @@ use althing_capsules::attached;
 use althing_operations::{Authority, Caller, Freshness, text::shell_word};
 use althing_protocol::{
     Error, Kind, RequiredGrant, Result, SecretKey,
-    released::{self, Holder},
+    phrases::{self, Holder},
     v1,
 };
 use althing_realm::Realm;
@@ -49,8 +49,8 @@ impl Authority for Acting {
         if self.version.manifest.http.is_some() {
             fence::check_app(need)?;
         }
-        let (grants, now_us) = self.realm.grants()?;
-        grants.allow(&caller.key, need, now_us).map_err(|_| match grants.is_reserved(need, now_us) {
+        let extension = self.realm.grantee(&caller.key)?;
+        extension.allow(need).map_err(|_| match extension.privacy().is_reserved(need) {
             true => Error::denied(format!("{need}: an exclusive grant reserves it for others; `althing grants` shows that grant")),
             false => denial(&self.version, need),
         })
@@ -81,11 +81,11 @@ impl Authority for Acting {
 impl Acting {
     /// Authorises `instructions`. Intake and apply recheck grants, but only this enforces the `fence` restrictions.
     fn check(&self, caller: &Caller, instructions: &[v1::Instruction]) -> Result<()> {
-        let (grants, now_us) = self.realm.grants()?;
+        let has_grants = self.realm.grantee(&caller.key)?.grants().next().is_some();
         for instruction in instructions {
             fence::needs(instruction)?.iter().try_for_each(|need| self.allow(caller, need))?;
             // Intake would reject an unknown key without reporting which grant is missing.
-            if !grants.knows(&caller.key, now_us) {
+            if !has_grants {
                 let need = RequiredGrant::new(&instruction.program_id, &instruction.method);
                 return Err(denial(&self.version, &need));
             }
@@ -106,6 +106,6 @@ impl Acting {
             return error;
         }
         let holder = Holder::Extension(&self.version.manifest.name);
-        released::naming_holder(error, &self.key.public(), holder)
+        phrases::naming_holder(error, &self.key.public(), holder)
     }
 }

@@ -128,7 +128,7 @@ impl Feature for Extensions {
         self.running_node.get_or_init(|| node);
         self.realm().offer_service(TOPIC, Arc::<Self>::downgrade(&self));
         if !self.realm().observes() {
-            self.node.spawn_graceful("following the log", supervisor::run(Arc::clone(&self)));
+            self.node.spawn_graceful("following the log", &self, supervisor::run);
         }
     }
 

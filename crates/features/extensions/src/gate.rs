@@ -53,7 +53,7 @@ pub(crate) fn read_call<T: 'static>(
 
 pub(crate) fn error_json(error: Error) -> String {
     let mut document = error.to_json();
-    // Always include this field, even if null, for compatibility with released extensions.
+    // Always include this field, even if null, because extensions that are already built expect it.
     document["error"]["retry_after_ms"] = json!(error.retry_after_ms);
     document.to_string()
 }

@@ -129,7 +129,7 @@ impl HostCalls {
             Purpose::Events => Freshness::AtLeast(self.written.load(Ordering::Relaxed)),
             Purpose::Request(_) => Freshness::Linearizable,
         };
-        let caller = Caller { key: key.public(), name: role };
+        let caller = Caller::new(key.public(), role);
         let authority = Arc::new(Acting {
             realm: Arc::clone(self.extensions.realm()),
             version: Arc::clone(&self.code.version),

@@ -10,9 +10,9 @@ use crate::{
     runner::Runner,
     shared_state::SharedState,
 };
-use althing_context::lease::{Lease, LeaseTerms, missing_grant};
+use althing_context::lease::{Lease, LeaseTerms};
 use althing_plugins::Level;
-use althing_protocol::{Backoff, Error, Kind, Result};
+use althing_protocol::{Backoff, Kind, Result};
 use althing_realm::Freshness;
 use futures::FutureExt;
 use std::{
@@ -105,12 +105,8 @@ impl InstanceLoop {
     /// Runs the single instance under a lease, stopping it before the lease ends.
     async fn serve_alone(&self) -> Result<()> {
         let node = &self.extensions.node;
-        let name = lease_name(&self.shared_state.name);
-        if let Some(command) = missing_grant(node, &name) {
-            return Err(Error::denied(command));
-        }
         let terms = LeaseTerms {
-            name,
+            name: lease_name(&self.shared_state.name),
             note: "the single instance of an extension",
             ttl: self.extensions.lease_ttl,
         };

@@ -6,7 +6,7 @@ use crate::{
     placement::{Duty, lease_name, suits},
     record::{Progress, Record},
 };
-use althing_context::{NodeContext, lease};
+use althing_context::lease;
 use althing_protocol::{Result, v1};
 use althing_realm::View;
 use schemars::JsonSchema;
@@ -32,7 +32,6 @@ pub struct InstanceShown {
 
 /// Returns an extension's overall state and error, and the instances they derive from. Blocks.
 pub(crate) fn of(
-    node: &NodeContext,
     view: &View,
     members: &[v1::Member],
     record: &Record,
@@ -65,7 +64,7 @@ pub(crate) fn of(
     let instances =
         Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));
     let trouble = instances.iter().find_map(|instance| instance.trouble.clone());
-    let trouble = trouble.or_else(|| obstacle(node, manifest, &suitable)).or(outage);
+    let trouble = trouble.or_else(|| obstacle(&suitable)).or(outage);
     let state = match trouble {
         _ if record.is_disabled => State::Disabled,
         Some(_) => State::Failing,
@@ -98,20 +97,12 @@ fn words(
 }
 
 /// The reason why no member can start the extension.
-fn obstacle(node: &NodeContext, manifest: &Manifest, suitable: &[&v1::Member]) -> Option<String> {
-    if suitable.is_empty() {
-        return Some(
-            "placement: no member has the labels that the extension requires; add them \
-            to node.labels in the configuration of a member"
-                .into(),
-        );
-    }
-    let asks = manifest.single && !node.realm.observes();
-    let command =
-        asks.then(|| lease::missing_grant(node, &lease_name(&manifest.name))).flatten()?;
-    Some(format!(
-        "a single instance requires a lease, but the nodes are not allowed to hold one; run: {command}"
-    ))
+fn obstacle(suitable: &[&v1::Member]) -> Option<String> {
+    suitable.is_empty().then(|| {
+        "placement: no member has the labels that the extension requires; add them to node.labels in the \
+         configuration of a member"
+            .into()
+    })
 }
 
 impl InstanceShown {

@@ -134,7 +134,7 @@ impl Interests {
         self.paths.is_empty() && self.topics.is_empty() && self.readings.is_empty()
     }
 
-    pub(crate) fn has_programs(&self) -> bool {
+    fn has_programs(&self) -> bool {
         self.topics.iter().any(|name| topic::program_of(name).is_some())
     }
 

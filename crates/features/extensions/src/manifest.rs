@@ -69,7 +69,7 @@ pub enum Placement {
     Labels(BTreeMap<String, String>),
 }
 
-/// Used to omit default fields, keeping version ids stable and manifests readable by older binaries.
+/// Used to omit default fields, so that a new field changes no version id.
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -5,7 +5,7 @@
 mod house;
 mod outside;
 
-pub(crate) use house::{DEMAND, acts_on_house};
+pub(crate) use house::DEMAND;
 
 use crate::{
     Manifest, Request,

@@ -164,7 +164,7 @@ impl Runner {
         if self.progress.run != record.run {
             self.swap(record).await;
         }
-        let log_us = self.extensions.node.log_time_ms()? * 1_000;
+        let log_us = self.extensions.node.log_time_ms() * 1_000;
         let schedules = record.running().map_or(&[][..], |version| &version.schedules);
         self.progress.schedules.track(schedules, log_us);
         let Some(version) = record.running() else { return self.rest(None).await };

@@ -187,7 +187,7 @@ impl Extension {
     ) -> Result<Self> {
         let record = Record::require(view, &name)?;
         let signer = Signer::of(capsules, view, &name)?;
-        let (state, trouble, instances) = instances::of(node, view, members, &record)?;
+        let (state, trouble, instances) = instances::of(view, members, &record)?;
         let key = signer.key().public();
         let shown = |version| VersionShown::of(version, &signer);
         let granted = |grant| Granted { words: words([&grant]).concat(), grant };

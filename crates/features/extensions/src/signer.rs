@@ -22,9 +22,8 @@ pub(crate) fn role(name: &str) -> String {
 
 /// Returns the name of the extension that makes a call, if it is one.
 pub fn extension_of<'a>(realm: &Realm, caller: &'a Caller) -> Result<Option<&'a str>> {
-    let (grants, _) = realm.grants()?;
     // The name alone proves nothing, since people choose the names of a node's own tokens.
-    let has_role = grants.roles(&caller.key).any(|role| role == caller.name);
+    let has_role = realm.grantee(&caller.key)?.has_role(&caller.name);
     Ok(caller.name.strip_prefix(EXTENSION_ROLE).filter(|_| has_role))
 }
 

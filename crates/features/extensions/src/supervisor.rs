@@ -88,10 +88,23 @@ impl Supervisor {
         }
         let mut applied = self.extensions.realm().applied();
         let queues = &self.extensions.queues;
+        let poll = async {
+            sleep(POLL_INTERVAL).await;
+            // Without an extension, only an entry that installs one brings work.
+            if self.extensions.shared_states.lock().is_empty() {
+                drop(
+                    self.extensions
+                        .realm()
+                        .applied()
+                        .wait_for(|index| *index > self.position)
+                        .await,
+                );
+            }
+        };
         select! {
             Ok(_) = applied.wait_for(|index| *index > self.position), if self.follows() => {}
             () = queues.hungry.notified() => {}
-            () = sleep(POLL_INTERVAL) => {}
+            () = poll => {}
         }
     }
 
@@ -223,8 +236,9 @@ impl Extensions {
                 let shared_state =
                     SharedState::new(name.to_owned(), record, self.node.stopping().child_token());
                 shared_states.insert(name.to_owned(), Arc::clone(&shared_state));
-                let task = instance_loop::run(Arc::clone(self), shared_state);
-                self.node.spawn_graceful(format!("running {name}"), task);
+                self.node.spawn_graceful(format!("running {name}"), self, move |extensions| {
+                    instance_loop::run(extensions, Arc::clone(&shared_state))
+                });
             }
         }
         Ok(())

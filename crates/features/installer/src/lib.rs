@@ -98,7 +98,7 @@ impl Feature for Installer {
             owner,
             with(&self, |it: Arc<Self>, _, _: Nothing| async move { Ok(it.status()) }),
         );
-        vec![install.example(json!({"name": "alarm"})), status.example(json!({}))]
+        vec![install.example(json!({"name": "counter"})), status.example(json!({}))]
     }
 }
 
@@ -109,7 +109,7 @@ mod tests {
     use std::cell::RefCell;
 
     fn installer() -> Arc<Installer> {
-        Installer::new(Catalog { names: vec!["alarm", "photos"], is_bundled: false })
+        Installer::new(Catalog { names: vec!["counter", "photos"], is_bundled: false })
     }
 
     #[test]
@@ -122,7 +122,7 @@ mod tests {
     #[tokio::test]
     async fn each_package_is_installed_once_and_a_failure_lasts_until_the_next_request() {
         let installer = installer();
-        for name in ["photos", "alarm", "photos"] {
+        for name in ["photos", "counter", "photos"] {
             installer.enqueue(name.into()).unwrap();
         }
         let tried = RefCell::new(Vec::new());
@@ -135,7 +135,7 @@ mod tests {
             never = installer.work(install) => match never {},
             _ = changes.wait_for(|all| all.open.is_empty()) => {}
         }
-        assert_eq!(tried.take(), ["photos", "alarm"]);
+        assert_eq!(tried.take(), ["photos", "counter"]);
         assert_eq!(installer.status().failures, [("photos".into(), "no compiler".into())].into());
 
         installer.enqueue("photos".into()).unwrap();

@@ -7,7 +7,7 @@ use crate::{
 use althing_client::Endpoint;
 use althing_protocol::{Error, PublicKey, Result, SecretKey};
 use futures::future::BoxFuture;
-use std::{collections::BTreeMap, fmt, path::Path, thread};
+use std::{collections::BTreeMap, fmt, path::Path, sync::Arc, thread};
 use tokio::sync::watch::{self, Receiver};
 use tokio_util::sync::CancellationToken;
 
@@ -105,7 +105,11 @@ impl Worker {
 
     /// Runs until `stop`, then releases its jobs. Survives lost nodes and missing grants. Renews its offer when the
     /// `machine` labels change.
-    pub fn run(self, machine: Receiver<Labels>, stop: CancellationToken) -> BoxFuture<'static, ()> {
+    pub fn run(
+        self: Arc<Self>,
+        machine: Receiver<Labels>,
+        stop: CancellationToken,
+    ) -> BoxFuture<'static, ()> {
         Box::pin(worker_loop::run(self, machine, stop))
     }
 

@@ -49,8 +49,11 @@ struct WorkerLoop {
     refusals: u32,
 }
 
-pub(crate) async fn run(worker: Worker, machine: watch::Receiver<Labels>, stop: CancellationToken) {
-    let worker = Arc::new(worker);
+pub(crate) async fn run(
+    worker: Arc<Worker>,
+    machine: watch::Receiver<Labels>,
+    stop: CancellationToken,
+) {
     let ((post, inbox), (running, watched)) =
         (mpsc::unbounded_channel(), watch::channel(Running::new()));
     let _watch = AbortOnDropHandle::new(spawn(polls::watch(Arc::clone(&worker), watched)));

@@ -5,9 +5,10 @@ use crate::{
     fetch::Fetcher,
     mail::Turn,
     source::{ACCOUNTS, ACCOUNTS_MAX, Followed, lease_name},
-    status::{self, Fault, Report},
+    status::{Fault, Report},
 };
 use althing_context::lease::{Lease, LeaseTerms};
+use althing_context::{Wake, Worker};
 use althing_operations::task::confined;
 use althing_outbound::credentials;
 use althing_protocol::{Backoff, Result};
@@ -36,26 +37,33 @@ struct Order {
 }
 
 /// Keeps one background task running per account.
-pub(crate) async fn run(mail: Arc<Mail>) {
-    let mut applied = mail.node.realm.applied();
-    let mut running: BTreeMap<String, (Order, DropGuard)> = BTreeMap::new();
-    loop {
-        applied.mark_unchanged();
-        if let Ok(orders) = mail.node.read(Freshness::Local, orders).await {
-            running.retain(|_, (order, _)| orders.contains(order));
-            for order in orders {
-                running.entry(order.name.clone()).or_insert_with(|| {
-                    let ending = mail.node.stopping().child_token();
-                    let task = follow(Arc::clone(&mail), order.clone(), ending.clone());
-                    mail.node.spawn_graceful(format!("following {}", order.name), task);
-                    (order, ending.drop_guard())
-                });
-            }
+pub(crate) struct Accounts {
+    mail: Arc<Mail>,
+    running: BTreeMap<String, (Order, DropGuard)>,
+}
+
+impl Accounts {
+    pub(crate) fn new(mail: Arc<Mail>) -> Self {
+        Self { mail, running: BTreeMap::new() }
+    }
+}
+
+impl Worker for Accounts {
+    async fn round(&mut self) -> Result<Wake> {
+        let Self { mail, running } = self;
+        let orders = mail.node.read(Freshness::Local, orders).await?;
+        running.retain(|_, (order, _)| orders.contains(order));
+        for order in orders {
+            running.entry(order.name.clone()).or_insert_with(|| {
+                let ending = mail.node.stopping().child_token();
+                let entry = (order.clone(), ending.clone().drop_guard());
+                let name = format!("following {}", order.name);
+                let task = move |mail| follow(mail, order.clone(), ending.clone());
+                mail.node.spawn_graceful(name, mail, task);
+                entry
+            });
         }
-        sleep(POLL_INTERVAL).await;
-        if applied.changed().await.is_err() {
-            return;
-        }
+        Ok(Wake::OnChange(POLL_INTERVAL))
     }
 }
 
@@ -81,10 +89,9 @@ async fn follow(mail: Arc<Mail>, order: Order, ending: CancellationToken) {
     mail.node.while_leased(&ending, || terms(mail, order), work).await;
 }
 
-/// Checks the preconditions for the account's lease and returns its terms. `status` reports failures to the user.
+/// Takes the account's turn, and returns the terms of its lease.
 async fn terms(mail: &Arc<Mail>, order: &Order) -> Result<Option<(LeaseTerms, Turn)>> {
     let turn = mail.turn(&order.name)?;
-    status::check_realm(mail, &mail.node.realm.view(Freshness::Local).await?, &order.name).await?;
     let name = lease_name(&order.name);
     let ttl = Duration::from_secs(order.followed.lease_s.into());
     Ok(Some((LeaseTerms { name, note: "follows the mail account", ttl }, turn)))

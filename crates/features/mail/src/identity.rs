@@ -31,8 +31,9 @@ impl Identity {
             Some(parsed) => {
                 use HeaderName::{Date, From, MessageId, Subject};
                 for name in [MessageId, From, Date, Subject] {
-                    for word in parsed.header_raw(name).unwrap_or_default().split_ascii_whitespace()
-                    {
+                    let raw = parsed.headers().get(name).map(|header| header.raw_value());
+                    let raw = str::from_utf8(raw.unwrap_or_default()).unwrap_or_default();
+                    for word in raw.split_ascii_whitespace() {
                         hasher.update(word.as_bytes()).update(b" ");
                     }
                     hasher.update(b"\n");

@@ -26,12 +26,14 @@ mod once;
 mod operations;
 mod parse;
 mod problems;
+mod scope;
 mod source;
 mod status;
 mod writer;
+mod writers;
 
 pub use fetch::Fetched;
 pub use imap::MESSAGE_BYTES_MAX;
 pub use mail::Mail;
-pub use source::{CERTIFICATES_BYTES_MAX, WRITER_METHODS, folder_of};
+pub use source::{CERTIFICATES_BYTES_MAX, folder_of};
 pub use status::{Account, AccountList, State};

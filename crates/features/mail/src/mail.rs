@@ -1,8 +1,8 @@
 //! The per-node mail service.
 
-use crate::{follow, operations, problems, status};
+use crate::{follow, operations, problems, scope, status};
 use althing_capsules::Capsules;
-use althing_context::{Feature, NodeContext, ProblemKinds, Problems, RunningNode};
+use althing_context::{Feature, NodeContext, ProblemKinds, Problems, RunningNode, Runs};
 use althing_operations::Operation;
 use althing_outbound::Outbound;
 use althing_protocol::{Error, Result};
@@ -55,9 +55,7 @@ impl Feature for Mail {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        if !self.node.realm.observes() {
-            self.node.spawn("watching the accounts", follow::run(Arc::clone(&self)));
-        }
+        self.node.work("watching the accounts", Runs::OnMembers, &self, follow::Accounts::new);
     }
 
     fn problem_kinds(&self) -> ProblemKinds {
@@ -65,8 +63,11 @@ impl Feature for Mail {
     }
 
     fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {
-        let accounts = status::read(self, Freshness::Local);
-        Box::pin(async move { Ok(problems::all(&accounts.await?, now_us)) })
+        Box::pin(async move {
+            let mut problems = problems::all(&status::read(self, Freshness::Local).await?, now_us);
+            problems.present.extend(scope::problems(self).await?);
+            Ok(problems)
+        })
     }
 }
 

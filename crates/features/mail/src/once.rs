@@ -4,6 +4,7 @@ use crate::{
     Account, Fetched, Mail, State,
     fetch::Fetcher,
     mail::occupied,
+    scope,
     source::{self, Source, lease_name},
     status::{self, Fault, Report},
 };
@@ -40,6 +41,7 @@ impl Once {
     /// Runs the fetch. The caller's grant for the account must already be checked.
     pub(crate) async fn run(self) -> Result<Fetched> {
         let checked = self.allow().await?;
+        scope::check(&self.mail, &self.account, &self.source, checked.as_deref()).await?;
         // Spawn a task so that the lease is released even if the client disconnects.
         let task = self.mail.node.tracker().clone().spawn(async move {
             let mail = &self.mail;
@@ -76,7 +78,6 @@ impl Once {
         }
         let view = mail.node.realm.view(Freshness::Linearizable).await?;
         let name = account.clone();
-        status::check_realm(mail, &view, account).await?;
         let is_followed = blocking(move || {
             status::check_room(&view, &name)?;
             Ok(source::revision(&view, &name)? > 0)

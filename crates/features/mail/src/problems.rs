@@ -15,9 +15,9 @@ pub(crate) fn all(AccountList { accounts, .. }: &AccountList, now_us: u64) -> Pr
 }
 
 fn problem(account: &Account, now_us: u64) -> Option<Problem> {
-    let Account { name, reason, command, since_us, .. } = account;
+    let Account { name, trouble, command, since_us, .. } = account;
     // Everybody sees problems, and the error or its command may name a private folder or message.
-    reason.as_ref()?;
+    trouble.as_ref()?;
     let lasts = since_us.is_some_and(|us| now_us.saturating_sub(us) >= OUTAGE_US_MAX);
     let (reason, remedy, command) = match command.as_deref() {
         Some(command) if account.state == State::Reconnect => {
@@ -41,7 +41,7 @@ mod tests {
     fn a_short_outage_is_not_reported() {
         let trouble = Some("no answer; look".to_owned());
         let failing = |may_pass| Account {
-            reason: trouble.clone(),
+            trouble: trouble.clone(),
             since_us: Some(0),
             may_pass,
             ..Account::default()

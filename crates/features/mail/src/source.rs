@@ -7,7 +7,7 @@ use althing_operations::{Context, text::shell_word};
 use althing_outbound::credentials::{self, Receiver};
 use althing_outbound::tls::check_certificates;
 use althing_protocol::{Error, Kind, NODE_ROLE, RequiredGrant, Result, SYS, limits::within};
-use althing_realm::{View, kv};
+use althing_realm::{Realm, View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -22,7 +22,7 @@ const NAME_BYTES_MAX: usize = 512;
 /// Maximum size of an account's trusted certificates, in PEM.
 pub const CERTIFICATES_BYTES_MAX: usize = 64 << 10;
 /// The `sys` methods needed to store mail in a folder. Transaction conditions require `get`.
-pub const WRITER_METHODS: &str = "get|put";
+pub(crate) const WRITER_METHODS: &str = "get|put";
 
 /// A mailbox and the destination folder for its messages.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -33,12 +33,15 @@ pub struct Source {
     pub address: String,
     /// The credential with the password, or with the OAuth grant. It must be stored for `address`.
     pub credential: String,
-    /// The server folders to fetch. Only the first gets new-mail notifications.
-    #[serde(default = "inbox")]
+    /// The server folders to fetch, at least one. Only the first gets new-mail notifications.
+    #[serde(default)]
     pub folders: Vec<String>,
     /// The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`.
     #[serde(default)]
     pub path: String,
+    /// Store the inbox, or mail that was private, although `path` is not. It lapses when `folders` or `path` change.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shared: bool,
     /// Skip messages that arrived before this day: `YYYY-MM-DD`.
     pub since: Option<String>,
     /// Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
@@ -56,7 +59,8 @@ impl Default for Source {
         Self {
             address: String::new(),
             credential: String::new(),
-            folders: inbox(),
+            folders: Vec::new(),
+            shared: false,
             path: String::new(),
             since: None,
             mark_read: false,
@@ -64,10 +68,6 @@ impl Default for Source {
             timeout_s: timeout_s(),
         }
     }
-}
-
-fn inbox() -> Vec<String> {
-    vec!["INBOX".into()]
 }
 
 fn timeout_s() -> u32 {
@@ -115,13 +115,25 @@ impl Source {
         self.address = self.server()?.to_string();
         credentials::use_need(&self.credential)?;
         self.path = folder_of(account, Some(&self.path))?;
-        within("number of folders", self.folders.len(), 1..=FOLDERS_MAX)?;
+        within("number of folders", self.folders.len(), 0..=FOLDERS_MAX)?;
         self.folders.iter().try_for_each(|folder| check_text("folder", folder))?;
         if !self.since.as_deref().is_none_or(is_day) {
             return Err(Error::invalid("since: is not a date; give YYYY-MM-DD, like 2025-01-31"));
         }
         self.ca.iter().try_for_each(|pem| check_certificates(pem, CERTIFICATES_BYTES_MAX))?;
         within("timeout_s", self.timeout_s, 1..=300).map(|_| self)
+    }
+
+    /// Whether this source would show a whole inbox to everybody who can read the realm's files.
+    pub(crate) fn exposes_inbox(&self, realm: &Realm) -> Result<bool> {
+        Ok(self.folders.iter().any(|folder| folder.eq_ignore_ascii_case("INBOX"))
+            && !self.shared
+            && !self.is_private(realm)?)
+    }
+
+    pub(crate) fn is_private(&self, realm: &Realm) -> Result<bool> {
+        let privacy = realm.privacy()?;
+        Ok(privacy.is_private(self.path.as_bytes()))
     }
 
     /// Parses the server address. Errors omit the address, because it may contain a password.
@@ -232,7 +244,6 @@ mod tests {
             ("path", json!("/"), "path"),
             ("path", json!("/.althing/nodes"), "path"),
             ("path", json!("/a/.vdfs"), "path"),
-            ("folders", json!([]), "number of folders"),
             ("folders", json!(vec!["a"; FOLDERS_MAX + 1]), "number of folders"),
             ("folders", json!(["a\r\nb DELETE INBOX"]), "folder"),
             ("folders", json!(["x".repeat(NAME_BYTES_MAX + 1)]), "folder"),

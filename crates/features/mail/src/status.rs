@@ -9,7 +9,8 @@ use althing_context::Failure;
 use althing_context::Transaction;
 use althing_context::lease;
 use althing_context::records::{self, Folder, Record};
-use althing_protocol::{Error, Kind, Result, released};
+use althing_operations::edit;
+use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, now_us};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -44,6 +45,9 @@ pub struct Account {
     pub folders: Vec<String>,
     /// The folder in which the messages are stored.
     pub path: String,
+    /// Identifies the settings of a followed account, for the `revision` of a change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
     /// Whether the server announces new mail (IDLE). Otherwise, the node polls.
     pub is_pushed: bool,
     /// The id of the member that connected most recently.
@@ -190,28 +194,16 @@ pub(crate) fn check_room(view: &View, name: &str) -> Result<()> {
     )))
 }
 
-/// Checks that nodes are able to acquire the account's lease and write its report.
-pub(crate) async fn check_realm(mail: &Mail, view: &View, name: &str) -> Result<(), Failure> {
-    mail.node.realm.check_switched("leases", view).await?;
-    let mut commands =
-        althing_context::access::missing_grants(&mail.node.realm, &mail.node.key.public());
-    commands.extend(lease::missing_grant(&mail.node, &source::lease_name(name)));
-    if commands.is_empty() {
-        return Ok(());
-    }
-    let error = Error::denied("the nodes may not hold leases on mail accounts");
-    Err(Failure::fixed_by(error, commands.join(" && ")))
-}
-
 /// Reads one account's status. Blocks.
 fn account(view: &View, name: &str) -> Result<Option<Account>> {
     let report = report(view, name)?;
     let mut account = match Followed::read(view, name) {
-        Ok(Some((Followed { source, .. }, revision))) => {
+        Ok(Some((followed, revision))) => {
             let fence = lease::find(view, &source::lease_name(name))?.map(|lease| lease.fence);
             let report = report.filter(|it| (Some(it.fence), it.revision) == (fence, revision));
-            let account = report.map_or_else(|| Account::of(name, &source), |it| it.account);
-            Account { is_followed: true, ..account }
+            let account =
+                report.map_or_else(|| Account::of(name, &followed.source), |it| it.account);
+            Account { is_followed: true, revision: Some(edit::revision(&followed)), ..account }
         }
         Ok(None) => match report.filter(|report| report.revision == 0) {
             Some(report) => report.account,
@@ -234,22 +226,7 @@ fn account(view: &View, name: &str) -> Result<Option<Account>> {
 /// Returns the status of every account, regardless of which node fetches it.
 pub(crate) async fn read(mail: &Mail, read: Freshness) -> Result<AccountList> {
     let view = mail.node.realm.view(read).await?;
-    let at = view.clone();
     let all =
-        move || names(&at)?.iter().filter_map(|name| account(&at, name).transpose()).collect();
-    let mut accounts: Vec<Account> = blocking(all).await?;
-    // An observer has no grants of its own, so it cannot tell which grants the members lack.
-    for account in accounts.iter_mut().filter(|it| it.is_followed && !mail.node.realm.observes()) {
-        if let Err(error) = check_realm(mail, &view, &account.name).await {
-            *account = Account { may_pass: false, ..account.clone().failing(&error.into()) };
-        }
-    }
-    // Reports written by older releases contain only `trouble`.
-    for account in accounts.iter_mut().filter(|account| account.reason.is_none()) {
-        let Some(trouble) = &account.trouble else { continue };
-        let (reason, command) = released::split_command(trouble);
-        account.reason = Some(reason.into());
-        account.command = command.map(str::to_owned);
-    }
-    Ok(AccountList { accounts })
+        move || names(&view)?.iter().filter_map(|name| account(&view, name).transpose()).collect();
+    Ok(AccountList { accounts: blocking(all).await? })
 }

@@ -39,7 +39,7 @@ pub(crate) struct Progress {
 #[serde(default)]
 pub(crate) struct Cursor {
     validity: u32,
-    /// All messages up to this UID are done. Older versions read only this position, so they never skip a message.
+    /// All messages up to this UID are done.
     uid: u32,
     /// Highest UID processed. Up to here, only `failed` messages still need downloading.
     pub(crate) last: u32,
@@ -85,7 +85,7 @@ impl MessageWriter {
         let read = capsules
             .inspect(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
         let (mut progress, revision) = read.await?;
-        // Older versions could skip mail on servers with a message limit. Changing the hash resets those cursors.
+        // A stored cursor whose hash lacks the mark may have skipped mail beyond the server's limit, so it is reset.
         let since = since.as_deref().unwrap_or_default();
         let limit = if has_limit { "\nlimit" } else { "" };
         let mailbox = format!("{address}\n{user}\n{since}{limit}");

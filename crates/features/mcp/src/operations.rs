@@ -137,7 +137,7 @@ impl Toolbox {
             // Skip the grant check, because the operation's own error reports which grant is missing.
             catalog = [catalog.remove_entry(name).ok_or_else(|| not_offered(name))?].into();
         } else {
-            let reach = Reach::of(context, realm, view)?;
+            let reach = Reach::of(context, realm)?;
             let requirements = &self.listed()?.requirements;
             catalog.retain(|_, operation| reach.has(&requirements[&operation.name]));
         }

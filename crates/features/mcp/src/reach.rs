@@ -4,7 +4,7 @@
 
 use althing_operations::{Context, Quantifier, RequiredGrant, Requirement, Scope};
 use althing_protocol::{ACTOR, Result, SYS, v1};
-use althing_realm::{Realm, View};
+use althing_realm::Realm;
 
 /// Placeholders for input fields in a [`Requirement`].
 const ANY_PROGRAM: &str = "{program}";
@@ -19,13 +19,8 @@ pub(crate) struct Reach<'a> {
 }
 
 impl<'a> Reach<'a> {
-    /// Collects the caller's grants. Blocks.
-    pub(crate) fn of(context: &'a Context, realm: &Realm, view: &View) -> Result<Self> {
-        let (key, (table, _)) = (&context.caller.key, realm.grants()?);
-        let roles = table.roles(key).map(|role| format!("role:{role}"));
-        let subjects: Vec<_> = roles.chain([format!("key:{key}"), "any".to_owned()]).collect();
-        let grants = realm.grant_list(view)?.into_iter().map(|(_, grant)| grant);
-        let grants = grants.filter(|grant| subjects.contains(&grant.subject)).collect();
+    pub(crate) fn of(context: &'a Context, realm: &Realm) -> Result<Self> {
+        let grants = realm.grantee(&context.caller.key)?.grants().cloned().collect();
         Ok(Self { context, grants })
     }
 
@@ -42,13 +37,12 @@ impl<'a> Reach<'a> {
     }
 
     /// Checks whether the caller may use `method` at some path. Grants only supply candidates for the authority to
-    /// check, since it handles expiry and exclusive grants.
+    /// check, since it handles exclusive grants.
     fn has_method(&self, needed: &Requirement, method: &str) -> bool {
         let plain = RequiredGrant::new(&needed.program, method)
             .at(needed.scope.sample_path().unwrap_or_default());
         let suggested = self.grants.iter().filter_map(|grant| within(grant, needed, method));
-        let Context { authority, caller, .. } = self.context;
-        [plain].into_iter().chain(suggested).any(|need| authority.allow(caller, &need).is_ok())
+        [plain].into_iter().chain(suggested).any(|need| self.context.may(&need))
     }
 }
 

@@ -24,7 +24,6 @@ pub struct FolderCoverInput {
 
 /// A folder as its parent shows it. Subfolders count, unless they are private.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct FolderCover {
     /// Whether the folder is more private than its parent. It then has no cover, and its counts are zero.
     pub private: bool,
@@ -49,8 +48,8 @@ pub(crate) async fn of_folder(
         Selection { prefix: folder.to_string(), limit: PAGE_ITEMS_MAX, ..Selection::default() };
     let listing = media.capsules.list(&context, selection).await?;
     let described = media.capsules.inspect(Freshness::Local, move |capsules, view| {
-        let (grants, now_us) = capsules.realm().grants()?;
-        let private = PrivateFolders::of(&grants, now_us);
+        let privacy = capsules.realm().privacy()?;
+        let private = PrivateFolders::of(&privacy);
         let surrounding = private.around(&folder);
         if surrounding != private.around(parent(&folder)) {
             return Ok(FolderCover { private: true, complete: true, ..FolderCover::default() });

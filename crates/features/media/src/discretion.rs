@@ -2,10 +2,12 @@
 
 use crate::Media;
 use althing_capsules::{hidden_folder::SEGMENT as HIDDEN, need, path::composed};
-use althing_machine::Subject;
 use althing_operations::{Caller, Context};
 use althing_protocol::{Result, SYS, TOKEN_ROLE, is_prefix};
-use althing_realm::{Freshness, GrantTable};
+use althing_realm::{
+    Freshness,
+    access::{Grantee, Privacy},
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +19,6 @@ const TOP_PAPER_FOLDERS: [&str; 2] = ["scans", "vault"];
 /// A part of the photos that the caller may list. Folders of papers and receipts belong to neither.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum PhotoCollection {
     /// The photos outside all private folders.
     Household,
@@ -30,9 +31,9 @@ pub enum PhotoCollection {
 pub(crate) struct PrivateFolders(Vec<Vec<u8>>);
 
 impl PrivateFolders {
-    pub(crate) fn of(grants: &GrantTable, now_us: u64) -> Self {
-        let mut prefixes: Vec<_> = grants
-            .exclusive_grants(now_us)
+    pub(crate) fn of(privacy: &Privacy) -> Self {
+        let mut prefixes: Vec<_> = privacy
+            .exclusive_grants()
             .filter(|grant| grant.is_for(SYS, "get") || grant.is_for(SYS, "list"))
             .map(|grant| grant.prefix.clone())
             .collect();
@@ -68,9 +69,9 @@ impl Filter {
             PhotoCollection::Personal => Vec::from(media.capsules.camera_folders(&context).await?),
         };
         let filter = media.capsules.inspect(Freshness::Local, move |capsules, _| {
-            let (grants, now_us) = capsules.realm().grants()?;
-            let private = PrivateFolders::of(&grants, now_us);
-            let is_own = |folder: &str| belongs_to(&context.caller, folder, &grants, now_us);
+            let private = PrivateFolders::of(&capsules.realm().privacy()?);
+            let grantee = capsules.realm().grantee(&context.caller.key)?;
+            let is_own = |folder: &str| belongs_to(&context.caller, &grantee, folder);
             let own_cameras = cameras
                 .iter()
                 .filter(|camera| private.around(&camera.folder).is_some_and(is_own))
@@ -96,16 +97,11 @@ impl Filter {
 }
 
 /// Access alone does not make a private folder one's own: a parent may have it to a child's.
-fn belongs_to(caller: &Caller, folder: &str, grants: &GrantTable, now_us: u64) -> bool {
+fn belongs_to(caller: &Caller, grantee: &Grantee, folder: &str) -> bool {
     let put = need("put", folder);
-    let is_other_writer = |subject: Subject<'_>| {
-        matches!(subject, Subject::Key(key) if *key != caller.key)
-            && grants.allows(subject, &put, now_us)
-    };
     let name = caller.name.strip_prefix(TOKEN_ROLE).unwrap_or(&caller.name);
     let has_callers_name = folder.split_terminator('/').next_back() == Some(name);
-    grants.allows(&caller.key, &put, now_us)
-        && (has_callers_name || !grants.subjects().any(is_other_writer))
+    grantee.may(&put) && (has_callers_name || !grantee.shares(&put))
 }
 
 pub(crate) fn is_paper(path: &str) -> bool {

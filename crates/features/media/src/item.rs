@@ -58,7 +58,7 @@ pub enum DateSource {
 }
 
 /// A refinement of a date's source.
-// These are not variants of `DateSource`, because released clients reject variants that they do not know.
+// These are not variants of `DateSource`, because clients reject variants that they do not know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DateDetail {
@@ -141,12 +141,9 @@ impl Taken {
     }
 }
 
-/// Returns the modification time in a file's metadata. The web UI, `althing file put` and rclone send seconds as
-/// `mtime`; `althing ingest` sends them as the second word of its stamp.
-pub fn file_time(sent: &BTreeMap<String, String>) -> Option<DateTime<Utc>> {
-    let of_ingest = || sent.get("ingest-stamp")?.split(' ').nth(1);
-    let seconds = sent.get("mtime").map(String::as_str).or_else(of_ingest)?;
-    let time = DateTime::from_timestamp(seconds.split('.').next()?.parse().ok()?, 0)?;
+/// Returns the modification time in a file's metadata, if a picture may be from then.
+fn file_time(sent: &BTreeMap<String, String>) -> Option<DateTime<Utc>> {
+    let time = DateTime::from_timestamp(althing_capsules::FileTime::of(sent)?.seconds(), 0)?;
     Moment::Utc(time).plausible().map(|_| time)
 }
 

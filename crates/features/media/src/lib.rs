@@ -33,12 +33,11 @@ mod timeline;
 pub use althing_media_kinds::MediaKind;
 pub use companions::CompanionNames;
 pub use dates::{ExportedXmp, XMP_SUFFIXES, xmp_paths};
-pub use item::file_time;
 pub use period::Period;
 pub use thumbnails::SIDECAR;
 
 use althing_capsules::Capsules;
-use althing_context::{Feature, NodeContext, RunningNode};
+use althing_context::{Feature, NodeContext, RunningNode, Runs};
 use althing_ocr::Runner;
 use althing_operations::Operation;
 use althing_vdfs::Tree;
@@ -81,9 +80,7 @@ impl Feature for Media {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        self.node.spawn("making tiles", thumbnails::make_ahead(Arc::clone(&self)));
-        self.node.clone().spawn("reading dates", async move {
-            self.node.while_leader(|| dates::follow(&self)).await;
-        });
+        self.node.work("making tiles", Runs::OnMembers, &self, thumbnails::Maker::new);
+        self.node.work("reading dates", Runs::OnLeader, &self, dates::Reader::new);
     }
 }

@@ -9,7 +9,9 @@ use crate::{
     companions, cover, files, thumbnails, timeline,
 };
 use althing_capsules::{need, path::rooted};
-use althing_operations::{GrantTemplate, Operation, Quantifier, RequiredGrant, Requirement, with};
+use althing_operations::{
+    Among, GrantTemplate, Operation, Paths, Quantifier, RequiredGrant, Requirement, with,
+};
 use althing_protocol::SYS;
 use serde_json::json;
 use std::sync::Arc;
@@ -23,7 +25,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             at_path("get"),
             |input: &ThumbnailInput| Ok(need("get", &rooted(&input.path))),
             with(media, thumbnails::thumbnail),
-        )
+        ).paths(Paths::of(&["path"]).among(|input| Some(if input["deleted"].is_null() { Among::Present } else { Among::History })))
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
             api::MEDIA_LIST,
@@ -32,7 +34,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             // Access is checked by the capsule listing, since a link to selected files has no grant for their folder.
             |_: &MediaListInput| Ok(None::<RequiredGrant>),
             with(media, files::list),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos", "recursive": true, "taken": "2022-08"})),
         Operation::query(
             api::MEDIA_TIMELINE,
@@ -41,7 +43,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             // Access is checked by the capsule listing, as above.
             |_: &TimelineInput| Ok(None::<RequiredGrant>),
             with(media, timeline::page),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos", "recursive": true})),
         Operation::query(
             api::MEDIA_COVER,
@@ -50,7 +52,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             // Access is checked by the capsule listing, as above.
             |_: &FolderCoverInput| Ok(None::<RequiredGrant>),
             with(media, cover::of_folder),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos"})),
         Operation::query(
             api::MEDIA_COPIES,
@@ -59,7 +61,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             // `copies::find` checks access to each path.
             |_: &CopiesInput| Ok(None::<RequiredGrant>),
             with(media, timeline::copies::find),
-        )
+        ).paths(&["paths"])
         .example(json!({"paths": ["/photos/a.jpg"]})),
         Operation::query(
             api::MEDIA_SHOW,
@@ -67,7 +69,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             at_path("get"),
             |input: &MediaShowInput| Ok(need("get", &rooted(&input.path))),
             with(media, files::show),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
             api::MEDIA_COMPANIONS,
@@ -76,7 +78,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             // `companions::find` checks access to each path.
             |_: &CompanionsInput| Ok(None::<RequiredGrant>),
             with(media, companions::find),
-        )
+        ).paths(&["paths"])
         .example(json!({"paths": ["/photos/a.jpg"]})),
         Operation::local_action(
             api::MEDIA_SET_DATE,
@@ -84,7 +86,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             Requirement::of(Quantifier::All, SYS, &["get", "put"]).at_input("path"),
             |input: &SetDateInput| Ok(need("put", &rooted(&input.path))),
             with(media, files::set_date),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/a.jpg", "taken": "1965-06-01"})),
     ]
 }

@@ -3,7 +3,9 @@
 pub use crate::{
     Status,
     devices::{Devices, Entity},
-    operations::{AddInput, OffInput, PublishInput, RemoveInput, SetInput},
+    operations::{
+        AddInput, BrokerSettings, InputSettings, OffInput, PublishInput, RemoveInput, SetInput,
+    },
 };
 pub use althing_context::Concluded;
 

@@ -16,6 +16,8 @@ use tokio::time::timeout;
 const ANSWER_WAIT: Duration = Duration::from_secs(10);
 /// Keep-alive interval. The broker publishes the last will after 1.5 intervals without traffic.
 const KEEP_ALIVE_S: u16 = 20;
+/// The same for a connection whose will makes a device safe, so that it comes sooner.
+const GUARDED_KEEP_ALIVE_S: u16 = 10;
 /// Maximum number of unacknowledged messages in flight.
 const WINDOW_MESSAGES: usize = 32;
 /// Maximum packet size. A larger packet closes the connection, because the client cannot skip it.
@@ -50,6 +52,8 @@ pub(crate) enum Login {
     Brief,
     /// A persistent session: the broker keeps subscriptions, and QoS 1 messages until [`Sender::acknowledge`].
     Lasting { will: Message },
+    /// A clean session that exists only for its will, which the broker does not retain.
+    Guarded { will: Message },
 }
 
 /// Connects and logs in as the client `id`. The broker drops an earlier client with that id.
@@ -59,10 +63,18 @@ pub(crate) async fn open(
     id: &str,
     login: Login,
 ) -> Result<Link, Trouble> {
+    mqtt.outbound.check_is_open()?;
     let mut options = Box::pin(options(mqtt, broker, id)).await?;
-    if let Login::Lasting { will: Message { topic, payload } } = login {
-        options.set_last_will(LastWill::new(topic, payload, QoS::AtLeastOnce, true));
-        options.set_clean_session(false).set_ack_mode(AckMode::Manual);
+    match login {
+        Login::Brief => {}
+        Login::Lasting { will: Message { topic, payload } } => {
+            options.set_last_will(LastWill::new(topic, payload, QoS::AtLeastOnce, true));
+            options.set_clean_session(false).set_ack_mode(AckMode::Manual);
+        }
+        Login::Guarded { will: Message { topic, payload } } => {
+            options.set_last_will(LastWill::new(topic, payload, QoS::AtLeastOnce, false));
+            options.set_keep_alive(GUARDED_KEEP_ALIVE_S);
+        }
     }
     let built = AsyncClient::builder(options).capacity(WINDOW_MESSAGES).try_build();
     let (client, mut events) = built.map_err(|error| Error::internal(error.to_string()))?;
@@ -150,6 +162,14 @@ impl Sender {
             notice.wait_completion_async().await.map_err(broken)
         })
         .await
+    }
+}
+
+impl Link {
+    /// Says goodbye, so that the broker discards the will.
+    pub(crate) async fn close(mut self) {
+        let _ = self.sender.0.disconnect().await;
+        let _ = timeout(ANSWER_WAIT, async { while self.receiver.next().await.is_ok() {} }).await;
     }
 }
 

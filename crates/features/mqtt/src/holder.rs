@@ -48,13 +48,9 @@ pub(crate) async fn run(mqtt: Arc<Mqtt>) {
     mqtt.node.while_leased(mqtt.node.stopping(), || terms(mqtt), work).await;
 }
 
-/// Returns the lease terms, or `None` if no broker is set. `status` reports anything that prevents the lease.
+/// Returns the lease terms, or `None` if no broker is set.
 async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, ())>> {
     let Some(settings) = Settings::load(mqtt, Freshness::Local).await? else { return Ok(None) };
-    let view = mqtt.node.realm.view(Freshness::Local).await?;
-    if mqtt.obstacle(&view).await.is_some() {
-        return Ok(None);
-    }
     let ttl = ttl(mqtt, &settings).await?;
     let terms = LeaseTerms { name: LEASE.into(), note: "the connection to the MQTT broker", ttl };
     Ok(Some((terms, ())))

@@ -118,6 +118,14 @@ impl InputKind {
         *self == Self::default()
     }
 
+    /// Whether an input of this kind can ever have a value within these exclusive limits.
+    pub fn can_meet(self, above: Option<f64>, below: Option<f64>) -> bool {
+        let meets = |value: f64| {
+            above.is_none_or(|limit| value > limit) && below.is_none_or(|limit| value < limit)
+        };
+        self != Self::State || [0.0, MOVING, 1.0].into_iter().any(meets)
+    }
+
     /// Returns the default interval for this kind of input.
     pub(crate) fn usual_interval_s(self) -> u32 {
         match self {
@@ -227,6 +235,11 @@ impl Input {
 pub(crate) fn short(name: &str) -> &str {
     let rest = name.strip_prefix(NODE).and_then(|rest| rest.strip_prefix('/'));
     rest.filter(|rest| rest.contains('/')).unwrap_or(name)
+}
+
+/// The input that records `series`, which is a full name.
+pub fn input_of<'a>(inputs: &'a Inputs, series: &str) -> Option<&'a Input> {
+    inputs.get(series.strip_prefix(NODE)?.strip_prefix('/')?)
 }
 
 /// The key of the input `DEVICE/NAME`.

@@ -20,7 +20,7 @@ pub(crate) struct Ledger {
     pub(crate) reliable: BTreeSet<String>,
     /// The inputs whose device is offline.
     pub(crate) outages: BTreeMap<String, Outage>,
-    /// Delivery status, or `None` if an older release wrote the ledger.
+    /// Delivery status, or `None` in a ledger from before this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) delivery: Option<Delivery>,
     /// When each switch last reported online.

@@ -11,6 +11,7 @@
 //!   topic, settings, input       user configuration, written by `operations`
 //!   devices                      the inputs that devices announce
 //!   reception                    delivery health, for features that act on inputs
+//!   will                         last wills, for features that control devices
 //! ```
 //!
 //! The lease holder does all its work in one task, so dropping that future stops its broker traffic.
@@ -56,12 +57,16 @@ mod settings;
 mod status;
 mod subscriptions;
 mod topic;
+mod will;
 
-pub use input::{Availability, Command, Input, InputKind, Inputs, MOVING, NODE, Source, inputs};
+pub use input::{
+    Availability, Command, Input, InputKind, Inputs, MOVING, NODE, Source, input_of, inputs,
+};
 pub use meaning::PRESS_AGE_US_MAX;
 pub use mqtt::{CommandGuard, Mqtt, ShortLeaseTest};
 pub use reception::{Deafness, Reception};
 pub use settings::{Broker, CERTIFICATES_BYTES_MAX};
 pub use status::{State, Status, Trouble};
+pub use will::{Will, WillEnd};
 
 use althing_outbound::broker::parse_broker;

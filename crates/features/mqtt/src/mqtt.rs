@@ -166,7 +166,7 @@ impl Feature for Mqtt {
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
         if !self.node.realm.observes() {
-            self.node.spawn_graceful("talking to the broker", holder::run(Arc::clone(&self)));
+            self.node.spawn_graceful("talking to the broker", &self, holder::run);
         }
     }
 

@@ -9,11 +9,11 @@ use crate::{
 use althing_context::{Concluded, Transaction, access::write_need};
 use althing_context::{records, words::quoted};
 use althing_operations::{
-    Context, GrantTemplate, Nothing, Operation, RequiredGrant, Requirement, with,
+    Context, GrantTemplate, Nothing, Operation, RequiredGrant, Requirement, edit::Edit, with,
 };
 use althing_outbound::{credentials, stored::delete_need};
 use althing_protocol::{Error, Result, SYS};
-use althing_realm::{Freshness, kv};
+use althing_realm::{Freshness, View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -39,7 +39,7 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         ),
         Operation::local_action(
             api::MQTT_SET,
-            "Sets the MQTT broker that receives all readings of the realm. Replaces all earlier settings.",
+            "Sets the MQTT broker that receives all readings of the realm. Changes only the named fields.",
             Requirement::new(SYS, "put").at_path("/.althing/mqtt/broker"),
             |input: &SetInput| Ok(write_need(BROKER, input.sign)),
             with(mqtt, set),
@@ -54,7 +54,7 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         ),
         Operation::local_action(
             api::MQTT_ADD,
-            "Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Replaces an input of that name.",
+            "Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Changes only the named fields.",
             Requirement::new(SYS, "put").at_name("/.althing/mqtt/inputs/", "NAME"),
             |input: &AddInput| Ok(write_need(&input::key(input::short(&input.name))?, input.sign)),
             with(mqtt, add),
@@ -82,10 +82,21 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
     ]
 }
 
-/// The broker settings.
+/// A new broker, or a change of the stored one.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct SetInput {
+    /// The fields of the broker.
+    #[serde(flatten)]
+    pub edit: Edit<BrokerSettings>,
+    /// Return the transaction for the client to sign.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// The broker settings.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct BrokerSettings {
     /// `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS.
     pub address: String,
     /// The user name for the broker.
@@ -100,9 +111,13 @@ pub struct SetInput {
     pub discovery: Option<String>,
     /// If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90.
     pub lease_s: Option<u32>,
-    /// Return the transaction for the client to sign.
-    #[serde(default)]
-    pub sign: bool,
+}
+
+impl From<Broker> for BrokerSettings {
+    fn from(Broker { address, user, credential, ca, topic, discovery, lease_s }: Broker) -> Self {
+        let (topic, discovery, lease_s) = (Some(topic), Some(discovery), Some(lease_s));
+        Self { address, user, credential, ca, topic, discovery, lease_s }
+    }
 }
 
 /// Options for removing the broker configuration.
@@ -114,12 +129,23 @@ pub struct OffInput {
     pub sign: bool,
 }
 
-/// A topic to record as a series.
+/// A new input, or a change of a stored one.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct AddInput {
     /// `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`.
     pub name: String,
+    /// The fields of the input.
+    #[serde(flatten)]
+    pub edit: Edit<InputSettings>,
+    /// Return the transaction for the client to sign.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// A topic to record as a series.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct InputSettings {
     /// One topic, without wildcards.
     pub topic: String,
     /// For JSON messages, the field that holds the value. Use dots for nested objects and arrays.
@@ -147,41 +173,39 @@ pub struct AddInput {
     /// Seconds after which the state resets to off, for sensors that only report "on".
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub off_delay_s: Option<u32>,
-    /// Return the transaction for the client to sign.
-    #[serde(default)]
-    pub sign: bool,
 }
 
-impl AddInput {
-    /// Builds a request to store `input` under `name`.
-    pub fn of(name: String, input: Input) -> Self {
-        let Input {
-            topic,
-            field,
-            unit,
-            interval_s,
-            map,
-            kind,
-            also,
-            availability,
-            command,
-            off_delay_s,
-        } = input;
-        let interval_s = Some(interval_s);
-        let sign = false;
+impl From<Input> for InputSettings {
+    fn from(input: Input) -> Self {
         Self {
-            name,
-            topic,
-            field,
-            unit,
-            interval_s,
-            map,
-            kind,
-            also,
-            availability,
-            command,
-            off_delay_s,
-            sign,
+            // An interval that nobody chose follows a change of the kind.
+            interval_s: Some(input.interval_s).filter(|it| *it != input.kind.usual_interval_s()),
+            topic: input.topic,
+            field: input.field,
+            unit: input.unit,
+            map: input.map,
+            kind: input.kind,
+            also: input.also,
+            availability: input.availability,
+            command: input.command,
+            off_delay_s: input.off_delay_s,
+        }
+    }
+}
+
+impl From<InputSettings> for Input {
+    fn from(settings: InputSettings) -> Self {
+        Self {
+            interval_s: settings.interval_s.unwrap_or(settings.kind.usual_interval_s()),
+            topic: settings.topic,
+            field: settings.field,
+            unit: settings.unit,
+            map: settings.map,
+            kind: settings.kind,
+            also: settings.also,
+            availability: settings.availability,
+            command: settings.command,
+            off_delay_s: settings.off_delay_s,
         }
     }
 }
@@ -228,7 +252,13 @@ async fn publish(mqtt: Arc<Mqtt>, context: Context, input: PublishInput) -> Resu
 }
 
 async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concluded> {
-    let SetInput { address, user, credential, ca, topic, discovery, lease_s, sign } = input;
+    let SetInput { edit, sign } = input;
+    let read = |view: &View| records::get::<Broker>(view, BROKER);
+    let stored = mqtt.node.read(Freshness::Linearizable, read).await?;
+    let revision = stored.as_ref().map_or(0, |entry| entry.revision);
+    let stored = stored.and_then(|entry| entry.record.ok()).map(BrokerSettings::from);
+    let BrokerSettings { address, user, credential, ca, topic, discovery, lease_s } =
+        edit.apply("broker", stored.as_ref())?;
     let address = parse_broker(&address)?;
     let broker = Broker {
         address: address.to_string(),
@@ -246,7 +276,9 @@ async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concl
     }
     let inputs = mqtt.node.read(Freshness::Linearizable, input::inputs).await?;
     inputs.iter().try_for_each(|(name, input)| check_is_no_loop(&broker, name, input))?;
-    let change = Transaction::default().put(BROKER, records::encode(&broker)?);
+    let change = Transaction::default()
+        .put(BROKER, records::encode(&broker)?)
+        .expect(BROKER, Some(revision));
     change.conclude(&mqtt.node.realm, &context, sign).await
 }
 
@@ -265,39 +297,19 @@ async fn off(mqtt: Arc<Mqtt>, context: Context, input: OffInput) -> Result<Concl
 }
 
 async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concluded> {
-    let AddInput {
-        name,
-        topic,
-        field,
-        unit,
-        interval_s,
-        map,
-        kind,
-        also,
-        availability,
-        command,
-        off_delay_s,
-        sign,
-    } = input;
+    let AddInput { name, edit, sign } = input;
     let name = input::short(&name);
-    let interval_s = interval_s.unwrap_or(kind.usual_interval_s());
-    let input = Input {
-        topic,
-        field,
-        unit,
-        interval_s,
-        map,
-        kind,
-        also,
-        availability,
-        command,
-        off_delay_s,
-    };
+    let key = input::key(name)?;
+    let at = key.clone();
+    let read = move |view: &View| Ok((input::inputs(view)?, kv::revision(view, &at)?));
+    let (inputs, revision) = mqtt.node.read(Freshness::Linearizable, read).await?;
+    let stored = inputs.get(name).cloned().map(InputSettings::from);
+    let input = Input::from(edit.apply(format_args!("input {name}"), stored.as_ref())?);
     input.check(name)?;
-    let Settings { broker, inputs, .. } = Settings::now(&mqtt).await?;
-    check_is_no_loop(&broker, name, &input)?;
+    check_is_no_loop(&Settings::now(&mqtt).await?.broker, name, &input)?;
     input::check_room(&inputs, name)?;
-    let change = Transaction::default().put(&input::key(name)?, records::encode(&input)?);
+    let change =
+        Transaction::default().put(&key, records::encode(&input)?).expect(&key, Some(revision));
     change.conclude(&mqtt.node.realm, &context, sign).await
 }
 

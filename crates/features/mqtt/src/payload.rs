@@ -1,6 +1,7 @@
 //! Extracts numeric values from message payloads.
 
 use althing_context::words::quoted;
+use althing_protocol::charset::{UTF_8, decode_lossy};
 use serde_json::Value;
 use std::{collections::BTreeMap, mem};
 
@@ -40,9 +41,9 @@ pub(crate) fn word(payload: &[u8], field: Option<&str>) -> Result<String, Fault>
     if payload.len() > PAYLOAD_BYTES_MAX {
         return Err(Fault::Bad(format!("the message has more than {PAYLOAD_BYTES_MAX} bytes")));
     }
-    let text = String::from_utf8_lossy(payload);
+    let text = decode_lossy(payload, UTF_8);
     // Firmware written in C often includes the NUL terminator.
-    let text = text.trim_start_matches('\u{feff}').trim_end_matches('\0').trim();
+    let text = text.trim_end_matches('\0').trim();
     let Some(field) = field else { return Ok(text.to_owned()) };
     let json: Value = serde_json::from_str(text)
         .or_else(|_| serde_json::from_str(&quote_bare_words(text)))

@@ -3,17 +3,19 @@
 use crate::{
     Broker, Input, Mqtt, input,
     ledger::Ledger,
+    operations::{BrokerSettings, InputSettings},
     problems,
     settings::{Revision, Settings},
 };
 use althing_context::Failure;
 use althing_context::records::{self, Record};
 use althing_context::{
-    NodeContext, Problem, lease,
+    Problem,
     words::{quoted, said},
 };
+use althing_operations::edit;
 use althing_protocol::{Error, Kind, Result};
-use althing_realm::{Freshness, View, blocking};
+use althing_realm::{Freshness, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +32,12 @@ pub struct Status {
     /// The settings, unless the state is `off` or they are damaged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broker: Option<Broker>,
+    /// Identifies this version of the settings, for a later change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
+    /// The same for each input.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub input_revisions: BTreeMap<String, String>,
     /// The topics recorded as series, keyed by `DEVICE/NAME`.
     pub inputs: BTreeMap<String, Input>,
     /// The inputs whose last value used QoS 1. The broker queues their messages while no node is connected.
@@ -88,11 +96,6 @@ impl Trouble {
             Problem::unreadable(problems::ID, &format!("The input {}", quoted(name)));
         Self { command, ..Self::lasting(format!("{title}. {reason}"), &remedy) }
     }
-
-    fn of_grants(work: &str, commands: &[String]) -> Option<Self> {
-        let trouble = Self::lasting(format!("The nodes may not {work}."), "Give them the grant.");
-        (!commands.is_empty()).then(|| Self { command: Some(commands.join(" && ")), ..trouble })
-    }
 }
 
 impl From<Failure> for Trouble {
@@ -150,25 +153,12 @@ impl Report {
 }
 
 impl Mqtt {
-    /// Returns any problem in the realm that prevents nodes from acquiring the lease or writing reports.
-    pub(crate) async fn obstacle(&self, view: &View) -> Option<Trouble> {
-        let NodeContext { realm, key, .. } = &self.node;
-        if let Err(error) = realm.check_switched("leases", view).await {
-            let remedy = "Once all members can switch, run `althing semantics 2`.";
-            return Some(Trouble::lasting(said(&error.message), remedy));
-        }
-        let mut commands = althing_context::access::missing_grants(realm, &key.public());
-        commands.extend(lease::missing_grant(&self.node, LEASE));
-        Trouble::of_grants("hold the lease on the broker", &commands)
-    }
-
     /// Returns the broker settings and connection status, regardless of which node holds the lease.
     ///
     /// # Errors
     /// Returns `unavailable` if the freshness in `read` cannot be met.
     pub async fn status(&self, read: Freshness) -> Result<Status> {
-        let NodeContext { realm, key, .. } = &self.node;
-        let view = realm.view(read).await?;
+        let view = self.node.realm.view(read).await?;
         let at = view.clone();
         let (settings, report, ledger) = blocking(move || {
             Ok((Settings::read(&at), records::get::<Report>(&at, REPORT)?, Ledger::read(&at)?))
@@ -181,9 +171,14 @@ impl Mqtt {
                 return Ok(Status { state, trouble: failed.err(), ..Status::default() });
             }
         };
+        let input_revision = |(name, input): (&String, &Input)| {
+            (name.clone(), edit::revision(&InputSettings::from(input.clone())))
+        };
         let mut status = Status {
             state: State::Connecting,
+            revision: Some(edit::revision(&BrokerSettings::from(broker.clone()))),
             broker: Some(broker),
+            input_revisions: inputs.iter().map(input_revision).collect(),
             inputs,
             reliable: ledger.reliable,
             ..Status::default()
@@ -193,15 +188,6 @@ impl Mqtt {
             status.state = if report.is_connected { State::Connected } else { State::Failing };
             (status.member, status.since_us) = (Some(report.member), Some(report.since_us));
             status.trouble = report.trouble;
-        }
-        // An observer has no grants of its own, so it cannot tell which grants the members lack.
-        if !realm.observes() {
-            if let Some(trouble) = self.obstacle(&view).await {
-                (status.state, status.trouble) = (State::Failing, Some(trouble));
-            } else if status.trouble.is_none() && !status.inputs.is_empty() {
-                let commands = althing_readings::missing_grants(realm, &key.public());
-                status.trouble = Trouble::of_grants("record the inputs", &commands);
-            }
         }
         if status.trouble.is_none() {
             let name = blocking(move || input::unreadable(&view)).await?;

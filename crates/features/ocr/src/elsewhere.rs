@@ -13,8 +13,6 @@ use std::time::Duration;
 
 /// Timeout for asking a member whether it offers the service.
 const OFFER_WAIT: Duration = Duration::from_secs(5);
-/// The first semantics version whose binaries have peer services.
-const SERVICES_SINCE: u32 = 2;
 
 /// A client for a peer service offered by other members.
 pub struct Others {
@@ -40,12 +38,6 @@ impl Others {
         if realm.observes() {
             return Err(Error::conflict(format!(
                 "{}; an observer does not forward requests to members",
-                self.lack
-            )));
-        }
-        if !others.is_empty() && realm.grants()?.0.semantics() < SERVICES_SINCE {
-            return Err(Error::conflict(format!(
-                "{}; nodes forward requests to each other only after `althing semantics {SERVICES_SINCE}`",
                 self.lack
             )));
         }

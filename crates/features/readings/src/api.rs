@@ -1,7 +1,7 @@
 //! The operations on readings, with their inputs and outputs.
 
 pub use crate::{
-    HistoryOutput, Imported, Keep, KeepOutput, Readings, history::HistoryInput,
+    HistoryOutput, Imported, Keep, KeepInput, KeepOutput, Readings, history::HistoryInput,
     import::ImportInput, list::ListInput,
 };
 
@@ -14,6 +14,7 @@ pub const READINGS_HISTORY: Op<HistoryInput, HistoryOutput> = Op::new("query:rea
 /// Adds past values to a history.
 pub const READINGS_IMPORT: Op<ImportInput, Imported> = Op::new("action:readings.import.v1");
 /// Sets how long the history is kept.
-pub const READINGS_KEEP: Op<Keep, KeepOutput> = Op::new("action:readings.keep.v1");
+pub const READINGS_KEEP: Op<KeepInput, althing_context::Concluded> =
+    Op::new("action:readings.keep.v1");
 /// Returns how long the history is kept.
-pub const READINGS_KEEP_QUERY: Op<Nothing, Keep> = Op::new("query:readings.keep.v1");
+pub const READINGS_KEEP_QUERY: Op<Nothing, KeepOutput> = Op::new("query:readings.keep.v1");

@@ -10,10 +10,7 @@ use crate::store;
 use crate::varint::Damaged;
 use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS};
-use althing_realm::{
-    Realm,
-    access::{ReadCheck, is_private},
-};
+use althing_realm::{Realm, access::ReadCheck};
 use althing_state::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -39,6 +36,9 @@ pub struct HistoryInput {
     pub to_us: Option<u64>,
     /// The maximum number of values, up to 5,000, not counting those that mark a gap. Default: 600.
     pub points: Option<u64>,
+    /// Return the first `points` values as they are stored, instead of merging the whole period into that many.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub paged: bool,
 }
 
 /// Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap.
@@ -66,6 +66,9 @@ pub struct HistoryOutput {
     /// Periods in which no node was listening, so device messages may have been lost.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<Gap>,
+    /// With `paged`: the `from_us` of the next page, if the period has more values.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_us: Option<u64>,
 }
 
 pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
@@ -91,9 +94,9 @@ pub(crate) fn need(method: &str, series: &Series) -> RequiredGrant {
 
 /// Checks private folder access. A series' history is private whenever its latest reading is.
 fn check_is_open(realm: &Realm, context: &Context, series: &Series) -> Result<()> {
-    let (table, now_us) = realm.grants()?;
+    let privacy = realm.privacy()?;
     for path in [series.newest_key(), series.history()] {
-        if is_private(&table, path.as_bytes(), now_us)
+        if privacy.is_private(path.as_bytes())
             && ReadCheck::of_list(realm, context, path.as_str())?.present(&path).is_none()
         {
             return Err(Error::denied(format!(
@@ -107,10 +110,28 @@ fn check_is_open(realm: &Realm, context: &Context, series: &Series) -> Result<()
 fn history(view: &View, series: &Series, input: &HistoryInput) -> Result<HistoryOutput> {
     let now_us = store::now_us();
     let span = Span::of(input, now_us)?;
-    let stretches = Reader { view, series, found: Vec::new(), rows: 0 }.read(&span)?;
-    let mut chart = HistoryOutput::of(&stretches, span.step_us, span.to_us.min(now_us));
-    chart.mark(gaps::within(view, series, span.from_us..span.to_us)?);
-    Ok(HistoryOutput { series: series.to_string(), step_us: span.step_us, ..chart })
+    let reader = Reader { view, series, found: Vec::new(), rows: 0, page_rows: span.page_rows };
+    let mut stretches = reader.read(&span)?;
+    let next_us = span.page_rows.and_then(|rows| end_page(&mut stretches, rows));
+    let to_us = next_us.unwrap_or(span.to_us);
+    let mut chart = HistoryOutput::of(&stretches, span.step_us, to_us.min(now_us));
+    chart.mark(gaps::within(view, series, span.from_us..to_us)?);
+    Ok(HistoryOutput { series: series.to_string(), step_us: span.step_us, next_us, ..chart })
+}
+
+/// Keeps the first `rows` rows, as long as they have one unit. Returns the time of the first row that it drops.
+fn end_page(stretches: &mut Vec<Stretch>, mut rows: usize) -> Option<u64> {
+    let unit = stretches.first()?.head.unit.clone();
+    for (place, stretch) in stretches.iter_mut().enumerate() {
+        let kept = if stretch.head.unit == unit { rows } else { 0 };
+        if let Some(next_us) = stretch.rows.get(kept).map(|row| row.time_us) {
+            stretch.rows.truncate(kept);
+            stretches.truncate(place + usize::from(kept > 0));
+            return Some(next_us);
+        }
+        rows -= stretch.rows.len();
+    }
+    None
 }
 
 /// The time range of a chart.
@@ -121,6 +142,8 @@ struct Span {
     step_us: u64,
     /// The history resolution to read from.
     level: Level,
+    /// The size of a page of stored values. `None` for a chart.
+    page_rows: Option<usize>,
 }
 
 impl Span {
@@ -136,6 +159,10 @@ impl Span {
         if !(1..=POINTS_MAX).contains(&points) {
             return Err(Error::invalid(format!("points {points}: expected 1 to {POINTS_MAX}")));
         }
+        if input.paged {
+            let page_rows = Some(points as usize);
+            return Ok(Self { from_us, to_us, step_us: 1, level: Level::Raw, page_rows });
+        }
         // Align steps to multiples of their width, so that live charts are stable. The first and last may be partial.
         let step_us = (to_us - from_us).div_ceil(points.saturating_sub(1).max(1)).max(1);
         let (level, step_us) = match step_us {
@@ -145,7 +172,7 @@ impl Span {
         };
         // Include the minute or hour in which the range starts.
         let from_us = from_us - from_us % level.row_us().max(1);
-        Ok(Self { from_us, to_us, step_us, level })
+        Ok(Self { from_us, to_us, step_us, level, page_rows: None })
     }
 }
 
@@ -154,6 +181,7 @@ struct Reader<'a> {
     series: &'a Series,
     found: Vec<Stretch>,
     rows: usize,
+    page_rows: Option<usize>,
 }
 
 impl Reader<'_> {
@@ -210,7 +238,7 @@ impl Reader<'_> {
         }
         let start = level.key(self.series, from_us.max(begin_us));
         store::each(self.view, &prefix, Some(&start), |key, stored| {
-            if Level::begin_us(&key).is_none_or(|us| us >= to_us) {
+            if Level::begin_us(&key).is_none_or(|us| us >= to_us) || self.has_page() {
                 return Ok(ControlFlow::Break(()));
             }
             let failed = |Damaged| damaged(&String::from_utf8_lossy(&key));
@@ -224,7 +252,15 @@ impl Reader<'_> {
         })
     }
 
+    /// Whether a whole page has been read, and the start of the next.
+    fn has_page(&self) -> bool {
+        self.page_rows.is_some_and(|rows| self.rows > rows)
+    }
+
     fn add(&mut self, level: Level, runs: Vec<Run<impl Item>>, times: Range<u64>) -> Result<()> {
+        if self.has_page() {
+            return Ok(());
+        }
         for Run { head, items } in runs {
             let within = items.into_iter().filter(|item| times.contains(&item.time_us()));
             let rows: Vec<Row> = within.map(Into::into).collect();
@@ -253,5 +289,27 @@ fn damaged(key: &str) -> Error {
 impl From<Point> for Row {
     fn from(Point { time_us, value }: Point) -> Self {
         Self { time_us, mean: value, min: value, max: value, count: 1 }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::Head;
+
+    #[test]
+    fn a_page_ends_at_its_size_or_where_the_unit_changes() {
+        let stretch = |(unit, times): (&str, Range<u64>)| Stretch {
+            head: Head { unit: unit.into(), simulated: false, interval_us: 1 },
+            width_us: 0,
+            rows: times.map(|time_us| Point { time_us, value: 1.0 }.into()).collect(),
+        };
+        for (size, next_us) in [(2, Some(2)), (3, Some(3)), (4, Some(4)), (9, Some(5))] {
+            let mut page = Vec::from([("°C", 0..3), ("°C", 3..5), ("%", 5..7)].map(stretch));
+            assert_eq!(end_page(&mut page, size), next_us);
+            let times = page.iter().flat_map(|it| &it.rows).map(|row| row.time_us);
+            assert!(times.eq(0..next_us.unwrap()));
+        }
+        assert_eq!(end_page(&mut vec![stretch(("°C", 0..3))], 3), None);
     }
 }

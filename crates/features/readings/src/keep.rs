@@ -3,9 +3,11 @@
 use crate::api;
 use crate::series::{DAY_US, HISTORY, Level, Series, is_name};
 use crate::store::{self, Write};
-use althing_operations::{GrantTemplate, Nothing, Operation, RequiredGrant, with};
-use althing_protocol::{Error, Result, SYS, sys, v1};
-use althing_realm::Realm;
+use althing_context::{Concluded, Transaction, access::write_need};
+use althing_operations::edit::{Edit, revision};
+use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::{Freshness, Realm, blocking, kv};
 use althing_state::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -19,7 +21,7 @@ const DELETED_MAX: usize = 2_000;
 /// A hundred years.
 const DAYS_MAX: u32 = 36_500;
 
-/// How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null.
+/// How long the history is kept, in days. Null keeps it forever. A new realm has 7, 90 and null.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Keep {
@@ -37,23 +39,40 @@ impl Default for Keep {
     }
 }
 
-/// The result of changing the retention setting.
+/// A change of the retention.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct KeepInput {
+    /// The periods to change.
+    #[serde(flatten)]
+    pub edit: Edit<Keep>,
+    /// Return the transaction for the client to sign.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// The retention.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct KeepOutput {
-    /// Index of the log entry.
-    pub index: u64,
+    /// Days to keep raw values. Null keeps them forever.
+    pub raw_days: Option<u32>,
+    /// Days to keep the per-minute mean, minimum and maximum.
+    pub minute_days: Option<u32>,
+    /// Days to keep the hourly mean, minimum and maximum.
+    pub hour_days: Option<u32>,
+    /// Identifies these periods, for a later change.
+    #[serde(default)]
+    pub revision: String,
 }
 
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
-        Operation::action(
+        Operation::local_action(
             api::READINGS_KEEP,
-            "Sets how many days the history of readings is kept.",
+            "Changes how many days the history of readings is kept. Omitted periods stay as they are.",
             GrantTemplate::new(SYS, "put"),
-            plan,
-            |outcomes: &[v1::Outcome]| {
-                Ok(KeepOutput { index: outcomes.first().map_or(0, |outcome| outcome.index) })
-            },
+            |input: &KeepInput| Ok(write_need(KEY, input.sign)),
+            with(realm, change),
         )
         .example(json!({"raw_days": 7, "minute_days": 90, "hour_days": null})),
         Operation::query(
@@ -61,16 +80,22 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Returns how many days the history of readings is kept.",
             GrantTemplate::new(SYS, "get"),
             |_: &Nothing| Ok(RequiredGrant::new(SYS, "get").at(KEY)),
-            with(
-                realm,
-                |realm, context, _| async move { Keep::read(&realm.view(context.read).await?) },
-            ),
+            with(realm, |realm, context, _| async move {
+                let keep = Keep::read(&realm.view(context.read).await?)?;
+                let Keep { raw_days, minute_days, hour_days } = keep;
+                Ok(KeepOutput { raw_days, minute_days, hour_days, revision: revision(&keep) })
+            }),
         )
         .example(json!({})),
     ]
 }
 
-fn plan(keep: Keep) -> Result<Vec<v1::Instruction>> {
+async fn change(realm: Arc<Realm>, context: Context, input: KeepInput) -> Result<Concluded> {
+    let view = realm.view(Freshness::Linearizable).await?;
+    let read = move || Ok((Keep::read(&view), kv::revision(&view, KEY)?));
+    let (stored, written_at) = blocking(read).await?;
+    let stored = if input.edit.replace { stored.ok() } else { Some(stored?) };
+    let keep = input.edit.apply("retention", stored.as_ref())?;
     let Keep { raw_days, minute_days, hour_days } = keep;
     let all = [("raw_days", raw_days), ("minute_days", minute_days), ("hour_days", hour_days)];
     for (name, days) in all {
@@ -80,7 +105,8 @@ fn plan(keep: Keep) -> Result<Vec<v1::Instruction>> {
             )));
         }
     }
-    Ok(vec![sys::put(KEY, json!(keep).to_string())])
+    let change = Transaction::default().put(KEY, json!(keep).to_string().into());
+    change.expect(KEY, Some(written_at)).conclude(&realm, &context, input.sign).await
 }
 
 impl Keep {

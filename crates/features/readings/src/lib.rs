@@ -51,13 +51,13 @@ mod unit;
 mod varint;
 mod waiting;
 
-pub use access::{grant_at, grants, missing_grant_at, missing_grants};
+pub use access::{grant_at, grants};
 pub use claim::{MQTT_IN, node_name};
 pub use feed::{Feed, NewReadings};
 pub use gaps::Gap;
 pub use history::HistoryOutput;
 pub use import::Imported;
-pub use keep::{Keep, KeepOutput};
+pub use keep::{Keep, KeepInput, KeepOutput};
 pub use list::{Readings, current, need};
 pub use lookup::{each_series, reading, readings_of};
 pub use measurement::{AHEAD_US_MAX, Measurement, Quality};

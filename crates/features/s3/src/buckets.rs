@@ -72,7 +72,7 @@ pub(crate) async fn mark(call: &Call, bucket: &str) -> Answer<()> {
 /// Creates a bucket. Succeeds if it already exists, as in us-east-1.
 pub(crate) async fn create(call: Call, input: CreateBucketInput) -> Answer<CreateBucketOutput> {
     mark(&call, &input.bucket).await?;
-    Ok(CreateBucketOutput { location: Some(format!("/{}", input.bucket)) })
+    Ok(CreateBucketOutput { location: Some(format!("/{}", input.bucket)), ..Default::default() })
 }
 
 /// Deletes a bucket. Succeeds if it is missing, since one without a folder marker disappears with its last object.
@@ -158,7 +158,7 @@ pub(crate) async fn list(call: Call, input: ListBucketsInput) -> Answer<ListBuck
         let found =
             if is_mount(&call, name).await? { None } else { first(&call, name, None).await? };
         let creation_date = Some(timestamp(found.map_or(0, |capsule| capsule.modified_us)));
-        buckets.push(Bucket { name: Some((*name).into()), creation_date, bucket_region: None });
+        buckets.push(Bucket { name: Some((*name).into()), creation_date, ..Default::default() });
     }
     let continuation_token = page.last().filter(|_| !rest.is_empty()).map(|name| (*name).into());
     Ok(ListBucketsOutput {

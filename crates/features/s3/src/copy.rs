@@ -103,7 +103,7 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
             call.capsules.note_private_copy(&call.context, &source, change).boxed().await?
         }
     };
-    let revision = Some(object.capsule.revision).filter(|_| !object.found.is_old());
+    let revision = (!object.found.is_old()).then_some(object.capsule.revision);
     let change = change.expect(&from.path, revision);
     spellings::note_copy(&call, &from, to).await?;
     let put = plan.commit(&call, &write, change, etag).await?;

@@ -152,7 +152,7 @@ fn watch_xml(head: &Parts, body: &mut s3s::Body) -> Answer<Option<Payload>> {
         return Ok(None);
     }
     let payload = Payload::new(&head.headers, None)?;
-    let decoded = Backlog::default().drain(Some(std::mem::take(body).into()));
+    let decoded = Backlog::default().drain(std::mem::take(body));
     *body = body::blob(payload.watch(decoded)).into();
     Ok(Some(payload))
 }

@@ -7,7 +7,6 @@ use crate::{
     settings::{self, Settings},
 };
 use althing_context::{Feature, Problem, ProblemKinds, Problems, Urgency};
-use althing_realm::access::is_private;
 use futures::future::BoxFuture;
 use std::sync::Arc;
 
@@ -30,10 +29,10 @@ impl Feature for S3 {
     fn problems(&self, _: u64) -> BoxFuture<'_, althing_protocol::Result<Problems>> {
         Box::pin(async {
             let (grants, now_us) = self.0.realm().grants()?;
+            let privacy = self.0.realm().privacy()?;
             let all = settings::all(&self.0).await?;
             let shown = |bucket: &str| {
-                let is_hidden =
-                    is_private(&grants, Place::of_bucket(bucket).path.as_bytes(), now_us);
+                let is_hidden = privacy.is_private(Place::of_bucket(bucket).path.as_bytes());
                 if is_hidden { "a private bucket" } else { bucket }.to_owned()
             };
             let has_ended = |settings: &Settings| {

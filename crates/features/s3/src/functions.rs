@@ -10,7 +10,7 @@ use crate::{
     tags,
 };
 use althing_capsules::Capsules;
-use althing_operations::Context;
+use althing_operations::{Context, GrantCheck};
 use althing_protocol::Error;
 use futures::{TryFutureExt, future::BoxFuture};
 use hyper::{HeaderMap, Uri, http::Extensions};
@@ -75,7 +75,7 @@ impl Api {
             Box::pin(async move {
                 let call =
                     Call { uri, headers, trailers, extensions, ..self.call(context, permit) };
-                let answer = match self.check(operation, signed, &call).await {
+                let answer = match signed.check(operation, &call).await {
                     Ok(()) => handler(call, input).await,
                     Err(refusal) => Err(refusal),
                 };
@@ -86,26 +86,30 @@ impl Api {
             })
         });
         let name = operation.qualified_name();
-        let admitted = Arc::clone(&self.gate).admit(name, caller, work).await;
+        let admitted =
+            Arc::clone(&self.gate).admit(name, caller, operation.grant_check(), work).await;
         let refusal = match (answer, admitted) {
-            (Some(Ok(output)), _) => return Ok(S3Response::new(output)),
-            // Use the gate's error, which includes the token's name.
-            (Some(Err(refusal)), Err(error)) => Refusal { error, ..refusal },
-            (None, Err(error)) => error.into(),
+            (Some(Ok(output)), Ok(())) => return Ok(S3Response::new(output)),
+            // Use the gate's wording, which includes the token's name.
+            (Some(Err(refusal)), Err(error)) if error.kind == refusal.error.kind => {
+                Refusal { error, ..refusal }
+            }
+            // The gate has withheld the answer, and even its code could reveal something.
+            (_, Err(error)) => error.into(),
             (_, Ok(())) => Error::internal(format!("{name}: finished without a response")).into(),
         };
         Err(refusal.into())
     }
+}
 
-    /// Checks the request against the realm's current grants, so that it cannot outlast a revocation by waiting.
-    async fn check(&self, operation: S3Operation, signed: Signed, call: &Call) -> Answer<()> {
-        use S3Operation::{GetObject, HeadObject, PutObject, UploadPart};
-        // These are spared the round trip: reads check again after their wait, and the log checks an object's write.
-        if !matches!(operation, GetObject | HeadObject | PutObject | UploadPart) {
-            call.context.authority.reach(call.context.read).await?;
-            self.gate.caller(signed.secret.expose()).ok_or_else(credentials::unknown)?;
+impl S3Operation {
+    /// Transfers of objects are spared the round trip to the leader.
+    fn grant_check(self) -> GrantCheck {
+        match self {
+            Self::GetObject | Self::HeadObject => GrantCheck::BeforeAnswer,
+            Self::PutObject | Self::UploadPart => GrantCheck::Once,
+            _ => GrantCheck::AfterCatchingUp,
         }
-        signed.check(operation, call).await
     }
 }
 

@@ -11,8 +11,9 @@ use crate::{
     versions,
 };
 use althing_capsules::{
-    Capsule, Found, Measure, Selection, camera::Listed, limits::PAGE_ITEMS_MAX, spelling::Among,
+    Capsule, Found, Measure, Selection, camera::Listed, limits::PAGE_ITEMS_MAX,
 };
+use althing_operations::Among;
 use althing_protocol::Kind;
 use data_encoding::BASE64URL_NOPAD;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};

@@ -64,6 +64,7 @@ impl Notes {
             checksum_sha1: of(Algorithm::Sha1),
             checksum_sha256: of(Algorithm::Sha256),
             checksum_type: Some(checksum_type(value.contains('-'))),
+            ..Checksum::default()
         })
     }
 }

@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_capsules::Body;
 use data_encoding::{BASE64, HEXLOWER};
-use futures::{StreamExt, TryStreamExt};
+use futures::{StreamExt, TryStreamExt, future::ready, stream};
 use hyper::HeaderMap;
 use parking_lot::Mutex;
 use s3s::{
@@ -16,6 +16,7 @@ use s3s::{
     checksum::ChecksumHasher,
     crypto::{Checksum as _, Md5},
     dto::{Checksum, StreamingBlob},
+    stream::aws_chunked_stream::AwsChunkedStreamError,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -147,7 +148,19 @@ impl Payload {
     /// Returns a verifier for the request's declared length and checksums, along with its body.
     pub(crate) fn of(call: &Call, decoded: Option<StreamingBlob>) -> Answer<(Self, Body)> {
         let backlog = call.extensions.get::<Backlog>().cloned().unwrap_or_default();
-        Ok((Self::new(&call.headers, call.trailers.clone())?, backlog.drain(decoded)))
+        let payload = Self::new(&call.headers, call.trailers.clone())?;
+        let seen = payload.clone();
+        // A body that breaks off early just ends, so that `verify` gives the code by which clients know to retry.
+        let pieces = stream::iter(decoded).flatten().take_while(move |piece| {
+            let cause = piece.as_ref().err().and_then(|error| error.downcast_ref());
+            ready(!(matches!(cause, Some(AwsChunkedStreamError::Incomplete)) && seen.is_short()))
+        });
+        Ok((payload, backlog.drain(pieces)))
+    }
+
+    fn is_short(&self) -> bool {
+        let state = self.0.lock();
+        state.claimed_length.is_some_and(|claimed| state.length < claimed)
     }
 
     pub(crate) fn claimed_length(&self) -> Option<u64> {
@@ -176,7 +189,6 @@ impl Payload {
     /// Verifies the declared length and checksums. Call this after the body is fully read.
     pub(crate) fn verify(self) -> Answer<Digests> {
         let state = std::mem::take(&mut *self.0.lock());
-        // s3s does not notice if a body is truncated between two chunks.
         if let Some(claimed) = state.claimed_length.filter(|claimed| *claimed != state.length) {
             let message =
                 format!("body: expected {claimed} bytes, got {}; send it again", state.length);

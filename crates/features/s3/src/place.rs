@@ -1,7 +1,7 @@
 //! Maps buckets and keys to realm paths.
 
 use crate::functions::Call;
-use althing_capsules::spelling::Among;
+use althing_operations::Among;
 use althing_protocol::Result;
 use futures::FutureExt;
 

@@ -131,7 +131,8 @@ const HEADER_FAMILIES: &[HeaderFamily] = &[
 ];
 
 /// Normalises a request. Runs before verification, so that Signature Version 2 also covers headers passed in the URL.
-pub(crate) fn prepare(head: &mut Parts) -> Answer<()> {
+/// Returns the names of those.
+pub(crate) fn prepare(head: &mut Parts) -> Answer<Vec<String>> {
     check_signature(head)?;
     // Over HTTP/2, Node.js sends no length for an empty body, but s3s requires one.
     if text(&head.headers, "x-amz-content-sha256") == Some(EMPTY_SHA256) {
@@ -153,7 +154,8 @@ fn convert_latin1(headers: &mut HeaderMap) -> Answer<()> {
 }
 
 /// A presigned URL carries its `x-amz-` headers as parameters. Also rejects repeated parameters.
-fn copy_headers_from_url(head: &mut Parts) -> Answer<()> {
+fn copy_headers_from_url(head: &mut Parts) -> Answer<Vec<String>> {
+    let mut copied = Vec::new();
     let mut seen = HashSet::new();
     for (name, value) in parameters(&head.uri) {
         let name = name.to_ascii_lowercase();
@@ -172,8 +174,9 @@ fn copy_headers_from_url(head: &mut Parts) -> Answer<()> {
             let message = format!("header {name}: differs from the URL; leave it out");
             return Err(Refusal::argument(message));
         }
+        copied.push(name.to_string());
     }
-    Ok(())
+    Ok(copied)
 }
 
 /// Rejects headers and parameters that no S3 operation supports.

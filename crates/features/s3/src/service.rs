@@ -13,7 +13,7 @@ use crate::{
     screen,
 };
 use althing_capsules::{Body, Capsules};
-use althing_operations::{Caller, Context};
+use althing_operations::{Caller, Context, GrantCheck};
 use althing_protocol::{Error, Result};
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream};
 use hyper::{
@@ -44,11 +44,12 @@ pub trait Gate: Send + Sync {
     /// Returns the caller for a token's secret, if the token is valid.
     fn caller(&self, secret: &str) -> Option<Caller>;
 
-    /// Runs `work` within the node's limits, recording metrics under `name`.
+    /// Runs `work` under `check` and within the node's limits, recording metrics under `name`.
     fn admit<'a>(
         self: Arc<Self>,
         name: &'a str,
         caller: Caller,
+        check: GrantCheck,
         work: Work<'a>,
     ) -> BoxFuture<'a, Result<()>>;
 }
@@ -56,8 +57,6 @@ pub trait Gate: Send + Sync {
 /// The S3 server of one node.
 #[derive(Clone)]
 pub struct Service {
-    /// Checks the signature, and calls the dispatcher.
-    signatures: S3Service,
     dispatcher: Dispatcher,
     hosts: Arc<Hosts>,
     api: Api,
@@ -66,18 +65,19 @@ pub struct Service {
 impl Service {
     /// Creates a service that serves `capsules` to callers admitted by `gate`.
     pub fn new(capsules: Arc<Capsules>, gate: Arc<dyn Gate>, hosts: Hosts) -> Self {
-        let mut config = S3Config::default();
-        config.xml_max_body_size = XML_BYTES_MAX;
         let api = Api { capsules, gate, uploads: Arc::default(), secrets: Arc::default() };
-        let mut functions = S3ServiceBuilder::new(api.clone());
-        functions.set_config(Arc::new(StaticConfigProvider::new(Arc::new(config))));
-        let dispatcher = Dispatcher(functions.build());
-        let mut signatures = S3ServiceBuilder::new(api.clone());
-        signatures.set_auth(api.clone());
-        signatures.set_host(hosts.clone());
+        let dispatcher = Dispatcher(builder(&api, Vec::new()).build());
+        Self { dispatcher, hosts: Arc::new(hosts), api }
+    }
+
+    /// Checks the signature of a request, and calls the dispatcher. The headers `from_url` are signed as parameters.
+    fn verifier(&self, from_url: Vec<String>) -> S3Service {
+        let mut verifier = builder(&self.api, from_url);
+        verifier.set_auth(self.api.clone());
+        verifier.set_host(Hosts::clone(&self.hosts));
         // s3s rejects unsigned requests to a custom route.
-        signatures.set_route(dispatcher.clone());
-        Self { signatures: signatures.build(), dispatcher, hosts: Arc::new(hosts), api }
+        verifier.set_route(self.dispatcher.clone());
+        verifier.build()
     }
 
     /// Handles a request. The future is boxed so that s3s code is only compiled in this crate.
@@ -141,7 +141,7 @@ impl Service {
         if let Some(correction) = screen::correct_region(&head) {
             return Ok(correction);
         }
-        screen::prepare(&mut head)?;
+        let from_url = screen::prepare(&mut head)?;
         let backlog = Backlog::default();
         head.extensions.insert(backlog.clone());
         let body = body.map(|body| backlog.bound(body));
@@ -150,8 +150,23 @@ impl Service {
             return form::post(&self.api, &self.dispatcher, head, body).await;
         }
         let body = body.map_or_else(s3s::Body::empty, |body| body::blob(body).into());
-        Ok(send(self.signatures.clone(), Request::from_parts(head, body)).await)
+        Ok(send(self.verifier(from_url), Request::from_parts(head, body)).await)
     }
+}
+
+fn builder(api: &Api, headers_from_url: Vec<String>) -> S3ServiceBuilder {
+    let mut config = S3Config::default();
+    config.xml_max_body_size = XML_BYTES_MAX;
+    // Capsules have their own size limit, and every body passes through the custom route.
+    config.put_object_max_size = None;
+    config.custom_route_max_body_size = None;
+    config.enable_sig_v2 = true;
+    // `screen` has judged the request by its form, so `x-id` must not select another function.
+    config.operation_id_routing = false;
+    config.unsigned_amz_header_allowlist = headers_from_url;
+    let mut builder = S3ServiceBuilder::new(api.clone());
+    builder.set_config(Arc::new(StaticConfigProvider::new(Arc::new(config))));
+    builder
 }
 
 pub(crate) async fn send(s3s: S3Service, request: HttpRequest) -> HttpResponse {

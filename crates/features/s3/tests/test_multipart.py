@@ -34,7 +34,7 @@ class Multipart(Case):
         last, stale, first = (
             self.part(upload, *part) for part in [(7, b"z"), (1, b"x"), (1, b"y")]
         )
-        self.node.althing("capsule", "gc")
+        self.node.althing("file", "gc")
         pages = self.s3.get_paginator("list_parts").paginate(**upload, MaxParts=1)
         self.assertEqual((list(pages.search("Parts[].PartNumber")), self.keys()), ([1, 7], []))
         with self.refused("InvalidArgument"):

@@ -121,8 +121,9 @@ class Bodies(Case):
         self.assertIn(b"BadDigest", self.chunked(b"9\r\n123456780\r\n" + end, 9))
         self.assertIn(b"BadDigest", self.chunked(b"9\r\n123456789\r\n0\r\n\r\n", 9))
         self.assertIn(b"IncompleteBody", self.chunked(b"4\r\n1234\r\n", 9))
+        # An unsigned chunk is streamed, so it may be of any size. But the body needs its end.
         huge = (32 << 20) + (64 << 10)
-        self.assertIn(b"smaller chunks", self.chunked(b"%x\r\n" % huge + bytes(huge), huge))
+        self.assertIn(b"Incomplete", self.chunked(b"%x\r\n" % huge + bytes(huge), huge))
         self.assertEqual(self.keys(), [])
         self.assertEqual(self.chunked(b"9\r\n123456789\r\n" + end, 9), b"")
         self.assertEqual(self.get("a"), b"123456789")

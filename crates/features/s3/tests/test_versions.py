@@ -123,7 +123,7 @@ class Versions(Case):
         body = self.bucket.encode() * 10_000
         old = self.put("a", body)["VersionId"]
         self.delete("a")
-        self.node.althing("capsule", "gc")
+        self.node.althing("file", "gc")
         self.assertTrue(self.get("a", VersionId=old) == body)
 
 

@@ -11,8 +11,7 @@ pub use operations::{
 };
 pub(crate) use store::{ClaimedCommand, CommandStore};
 
-use althing_protocol::{Error, PublicKey, Result, v1};
-use althing_realm::Realm;
+use althing_protocol::{Error, Result, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{fmt, ops::RangeInclusive, sync::Arc};
@@ -134,9 +133,4 @@ impl Report {
 /// Returns the grant that lets all nodes claim commands and record their results.
 pub fn grants() -> Vec<v1::Grant> {
     vec![althing_readings::grant_at(ROOT)]
-}
-
-/// Returns the CLI command that adds [`grants`], if `node` lacks them.
-pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Option<String> {
-    althing_readings::missing_grant_at(realm, node, ROOT)
 }

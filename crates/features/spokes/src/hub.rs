@@ -9,6 +9,7 @@ mod refusals;
 use crate::commands::{ClaimedCommand, CommandStore, Report};
 use crate::letter::{self, Answer, Greeting, Mark, ORDERS_MAX, Opened, Order, Push};
 use crate::{Refused, grant_command};
+use althing_context::{Wake, Worker};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, PublicKey, Result};
 use althing_readings::transfer::{
@@ -84,6 +85,28 @@ impl Note {
     }
 }
 
+/// Compacts and expires the history of all spokes, including offline ones.
+pub(crate) struct Histories {
+    hub: Arc<Hub>,
+    /// Inboxes for spokes that have not pushed since startup, and so have no session.
+    absent: BTreeMap<String, Inbox>,
+}
+
+impl Histories {
+    pub(crate) fn new(hub: Arc<Hub>) -> Self {
+        Self { hub, absent: BTreeMap::new() }
+    }
+}
+
+impl Worker for Histories {
+    async fn round(&mut self) -> Result<Wake> {
+        // Do not expire history early just because this machine's clock is ahead.
+        let now_us = self.hub.store.realm.earliest_now_us();
+        self.hub.tidy(&mut self.absent, now_us).await?;
+        Ok(Wake::After(TIDY_EVERY))
+    }
+}
+
 impl Hub {
     pub(crate) fn new(store: CommandStore) -> Self {
         let heads = Semaphore::new(HEADS_MAX);
@@ -130,7 +153,7 @@ impl Hub {
 
     /// Authorises a spoke. Checks the name first, so that errors never suggest a grant for another machine's readings.
     async fn admit(&self, spoke: &PublicKey, name: &str) -> Result<()> {
-        let CommandStore { realm, secret } = &self.store;
+        let realm = &self.store.realm;
         if realm.observes() {
             return Err(Error::conflict(
                 "hub: is an observer, and cannot write; set cluster.hub_url to a member with role = \"hub\"",
@@ -146,14 +169,7 @@ impl Hub {
             })
         });
         self.refusals.lock().note(spoke, name, &admitted, now_us());
-        admitted?;
-        match &althing_readings::missing_grants(realm, &secret.public())[..] {
-            [] => Ok(()),
-            missing => Err(Error::conflict(format!(
-                "hub: its realm lacks the grants for readings; run on the hub: {}",
-                missing.join(" && ")
-            ))),
-        }
+        admitted
     }
 
     async fn note(&self, spoke: &PublicKey, name: &str, read: Freshness) -> Result<Option<Note>> {
@@ -231,7 +247,7 @@ impl Hub {
         }
         for waiting in self.store.waiting(&push.name).await? {
             if session.handed.len() < ORDERS_MAX {
-                // Hubs in older realms lack the command grant, which must not block readings.
+                // A command that cannot be taken must not block readings.
                 match self.store.take(waiting).await {
                     Ok(taken) => session.handed.extend(taken),
                     Err(error) => tracing::debug!(%error, "a command for a spoke is waiting"),
@@ -243,20 +259,6 @@ impl Hub {
             Order { id: *id, command: command.clone(), within_ms }
         };
         Ok(session.handed.iter().map(order).collect())
-    }
-
-    /// Periodically compacts and expires the history of all spokes, including offline ones.
-    pub(crate) async fn keep_histories(self: Arc<Self>) {
-        // Inboxes for spokes that have not pushed since startup, and so have no session.
-        let mut absent = BTreeMap::new();
-        loop {
-            // Do not expire history early just because this machine's clock is ahead.
-            if let Err(error) = self.tidy(&mut absent, self.store.realm.earliest_now_us()).await {
-                tracing::warn!(%error, "could not tidy the old readings that spokes have sent to this hub; retrying in a minute");
-                althing_context::note_error(&error);
-            }
-            tokio::time::sleep(TIDY_EVERY).await;
-        }
     }
 
     pub(crate) async fn tidy(

@@ -19,16 +19,14 @@ mod list;
 mod problems;
 mod spoke;
 
-pub use commands::{
-    Command, CommandShown, CommandState, Commands, Obey, Sent, Target, grants, missing_grants,
-};
+pub use commands::{Command, CommandShown, CommandState, Commands, Obey, Sent, Target, grants};
 pub use hub::Hub;
 pub use letter::{Greeting, PUSH};
 pub use list::{Link, LinkState, Refused, SpokeList, SpokeShown, grant_command};
 pub use problems::away;
 pub use spoke::{HubAddress, HubOptions};
 
-use althing_context::{Feature, NodeContext, ProblemKinds, Problems, Urgency};
+use althing_context::{Feature, NodeContext, ProblemKinds, Problems, Runs, Urgency};
 use althing_operations::{Freshness, Nothing, Operation, RequiredGrant};
 use althing_protocol::{Result, SYS};
 use althing_readings::transfer;
@@ -80,18 +78,22 @@ impl Spokes {
             Role::Spoke(options) => {
                 let spoke = spoke::Spoke::new(store.clone(), options, &name, obey.clone());
                 link = Some(Arc::clone(&spoke.link));
-                node.spawn("pushing to the hub", spoke.run());
+                let spoke = Arc::new(tokio::sync::Mutex::new(spoke));
+                node.spawn("pushing to the hub", &spoke, async |spoke| {
+                    spoke.lock().await.run().await;
+                });
             }
         }
-        if !node.realm.observes() {
-            if let Some(hub) = &hub {
-                node.spawn("keeping the histories", Arc::clone(hub).keep_histories());
-            }
-            if let Some(obey) = obey {
-                node.spawn("obeying commands", commands::serve(store.clone(), name, obey));
-            }
-            node.spawn("deleting old commands", commands::sweep(store.clone()));
+        if let Some(hub) = &hub {
+            node.work("keeping the histories", Runs::OnMembers, hub, hub::Histories::new);
         }
+        let commands = &Arc::new(store.clone());
+        if let Some(obey) = obey.filter(|_| !node.realm.observes()) {
+            node.spawn("obeying commands", commands, move |store| {
+                commands::serve((*store).clone(), name.clone(), obey.clone())
+            });
+        }
+        node.repeat("deleting old commands", Runs::OnLeader, commands, commands::sweep);
         Arc::new(Self { node, store, hub, link })
     }
 

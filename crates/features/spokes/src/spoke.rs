@@ -65,7 +65,7 @@ impl Spoke {
         Self { store, options, wish, obey, link, run, sent_us: 0, reports, retry: RETRY }
     }
 
-    pub(crate) async fn run(mut self) {
+    pub(crate) async fn run(&mut self) {
         loop {
             let Err(error) = self.push_loop().await;
             let is_away = matches!(error.kind, Kind::Unavailable | Kind::Internal);

@@ -13,7 +13,7 @@ pub(crate) const PUT_RAW: &str = "put_raw";
 
 /// Returns whether the caller may use `method` at `path`, according to this node's local grants.
 pub(crate) fn may(context: &Context, method: &str, path: &str) -> bool {
-    context.authority.allow(&context.caller, &need(method, path)).is_ok()
+    context.may(&need(method, path))
 }
 
 /// Checks that the caller may prepare a write. This needs a grant, since it uses disk space before anything is signed.
@@ -27,8 +27,8 @@ pub(crate) async fn allow_preparing(
         return Ok(());
     }
     // For reserved paths, replace the usual error, whose suggested grant would defeat the reservation.
-    context.allow(&need(method, path)).await.map_err(|error| match realm.grants() {
-        Ok((grants, now_us)) if grants.is_reserved(&need(SEAL, path), now_us) => {
+    context.allow(&need(method, path)).await.map_err(|error| match realm.privacy() {
+        Ok(privacy) if privacy.is_reserved(&need(SEAL, path)) => {
             error.at("if another key signs the write, a grant for sys/seal on this path is enough; otherwise")
         }
         _ => error,

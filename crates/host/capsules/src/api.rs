@@ -16,8 +16,8 @@ pub use crate::operations::{
         TestInput as PlacementTestInput,
     },
     policy::{
-        GetInput as PolicyGetInput, Policies, RemoveInput as PolicyRemoveInput, Sample,
-        SetInput as PolicySetInput, Trial,
+        GetInput as PolicyGetInput, Policies, PolicyShown, RemoveInput as PolicyRemoveInput,
+        Sample, SetInput as PolicySetInput, Trial,
     },
     share::{
         NewLink, ShareCheckInput, ShareCreateInput, ShareListInput, ShareRevokeInput, SharedLink,
@@ -106,7 +106,7 @@ pub const POLICY_TEST: Op<PolicySetInput, Trial> = Op::new("action:policy.test.v
 /// Removes the policy of a prefix.
 pub const POLICY_REMOVE: Op<PolicyRemoveInput, Concluded> = Op::new("action:policy.remove.v1");
 /// Returns the policy of a path.
-pub const POLICY_GET: Op<PolicyGetInput, Rule> = Op::new("query:policy.get.v1");
+pub const POLICY_GET: Op<PolicyGetInput, PolicyShown> = Op::new("query:policy.get.v1");
 /// Lists all policies.
 pub const POLICY_LIST: Op<Nothing, Policies> = Op::new("query:policy.list.v1");
 /// Lists the files whose location metadata cannot be stripped.

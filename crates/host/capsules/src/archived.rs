@@ -1,7 +1,7 @@
 //! Reads the capsules in a backup's state, without a node. The caller supplies the chunks. All functions block.
 
 use crate::{
-    attached,
+    FileTime, attached,
     chunk::{self, Link},
     keys::Keys,
     path::is_reserved,
@@ -11,7 +11,7 @@ use crate::{
 use althing_protocol::{Error, Hash, Result, is_prefix};
 use althing_realm::{View, kv};
 use bytes::Bytes;
-use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
+use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc, time::SystemTime};
 
 /// Which capsules of a backup to read.
 #[derive(Clone, Copy, Debug)]
@@ -26,8 +26,8 @@ pub enum Wanted {
 pub struct Archived {
     /// The capsule's path.
     pub path: String,
-    /// When the capsule was written, in microseconds since the Unix epoch.
-    pub modified_us: u64,
+    /// The file's own time, or else that of its upload.
+    pub time: SystemTime,
     /// Whether it was in the trash.
     pub is_deleted: bool,
     links: Vec<Link>,
@@ -84,7 +84,7 @@ impl Archived {
     pub(crate) fn new(path: &str, record: Record, keys: &Arc<Keys>) -> Self {
         Self {
             path: path.to_owned(),
-            modified_us: record.details.modified_us,
+            time: FileTime::or_upload(&record.details.metadata, record.details.modified_us),
             is_deleted: record.details.origin.is_some(),
             links: record.links,
             keys: Arc::clone(keys),

@@ -19,8 +19,8 @@ use crate::{
     uploads::Uploads,
 };
 use althing_context::{Feature, NodeContext, ProblemKinds, Problems, Urgency};
-use althing_operations::Operation;
-use althing_protocol::Result;
+use althing_operations::{Context, Operation};
+use althing_protocol::{PublicKey, Result};
 use althing_realm::{Freshness, Realm, View};
 use futures::future::BoxFuture;
 use std::{path::PathBuf, sync::Arc, time::Duration};
@@ -32,6 +32,8 @@ pub struct Options {
     pub dir: PathBuf,
     /// Directories of saved snapshots, whose chunks must not be garbage collected.
     pub snapshot_dirs: Vec<PathBuf>,
+    /// While one of these files exists, gc keeps every chunk, because a replaced state may need it.
+    pub gc_holds: Vec<PathBuf>,
     /// A bucket to store chunks in, instead of the local disk.
     pub bucket: Option<BucketOptions>,
     /// Minimum disk space that chunks and the cache must leave free.
@@ -160,6 +162,18 @@ impl Feature for Capsules {
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
         operations::all(&self)
+    }
+
+    fn estate(self: Arc<Self>, key: PublicKey) -> BoxFuture<'static, Result<Vec<String>>> {
+        Box::pin(crate::share::manage::estate(self, key))
+    }
+
+    fn hand_over(
+        self: Arc<Self>,
+        from: PublicKey,
+        heir: Context,
+    ) -> BoxFuture<'static, Result<Vec<Result<String>>>> {
+        Box::pin(crate::share::manage::hand_over(self, from, heir.caller.key))
     }
 
     fn problem_kinds(&self) -> ProblemKinds {

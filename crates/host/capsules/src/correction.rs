@@ -3,7 +3,7 @@
 //! It is a metadata field of the record, so copies, moves, the trash and backups carry it, and each copy has its own.
 //! A value keyed by UUID or hash would let anyone who can copy a picture change the date of the original.
 //!
-//! Earlier releases stored corrections in the path's entry. Those still apply to records without the field.
+//! A correction may also be stored in the path's entry. That one applies to records without the field.
 
 use crate::{
     Capsules, Change, FilePath, Found,

@@ -32,6 +32,7 @@ counters! {
     shared_bytes: "Bytes of puts that were already stored",
     stored_bytes: "Bytes of chunks that this node wrote",
     read_bytes: "Bytes of originals that were read",
+    decoded_bytes: "Bytes of chunks that were decoded for those reads",
     peer_sent_bytes: "Bytes sent to other nodes",
     peer_received_bytes: "Bytes received from other nodes",
     mended_chunks: "Missing or damaged chunks that other nodes replaced",

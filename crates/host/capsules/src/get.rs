@@ -227,12 +227,9 @@ impl Capsules {
     /// `denied`; `not-found`; or if the realm keys are unavailable on this node.
     pub async fn open(self: &Arc<Self>, context: &Context, path: &str, raw: bool) -> Result<Found> {
         let path = FilePath::parse(path)?;
-        let get = need("get", &path);
-        context.allow(&get).await?;
+        context.allow(&need("get", &path)).await?;
         let caller = context.clone();
         let looked = self.inspect(context.read, move |this, view| {
-            // The wait for this view may have brought a revocation.
-            caller.authority.allow(&caller.caller, &get)?;
             if this.is_withheld(&caller, view, &path)? {
                 return Err(Error::not_found(format!(
                     "file {path}: a link shows no previews or deleted files, and no sidecar without its photo; ask \
@@ -287,7 +284,7 @@ impl Capsules {
         let body = self.bytes_for(&context, found, range).await.map_err(&named)?.map_err(named);
         // Recheck on every buffer, so that revoking a token aborts its downloads.
         let allowed = body.map(move |piece| {
-            needs.iter().try_for_each(|need| context.authority.allow(&context.caller, need))?;
+            needs.iter().try_for_each(|need| context.allow_now(need))?;
             piece
         });
         started(allowed.boxed()).await

@@ -42,8 +42,10 @@ mod copy;
 mod correction;
 mod counters;
 mod derive;
+mod file_time;
 mod get;
 pub mod hidden_folder;
+mod inherit;
 pub mod json;
 mod keys;
 mod layout;
@@ -62,6 +64,7 @@ pub mod path;
 mod pin;
 mod placement;
 mod policy;
+mod private;
 mod put;
 pub mod recent;
 mod record;
@@ -87,6 +90,7 @@ pub use capsules::{Capsules, Options};
 pub use change::Change;
 pub use contents::{GET_KEYS, Outside, Supplier};
 pub use derive::{CacheRoom, FileFacts, Measure};
+pub use file_time::FileTime;
 pub use get::{Capsule, Found, WHOLE, download};
 pub use keys::{unwrap_key, wrap_key};
 pub use layout::{Layout, Stripe};
@@ -99,12 +103,13 @@ pub use media_type::sniff;
 pub use path::{FilePath, FolderPath};
 pub use placement::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
 pub use policy::Rule;
+pub use private::HOLDER_METHODS;
 pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use secrets::Sealer;
 pub use store::{
-    BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL, STREAMED, accept_disk,
-    is_other_disk, is_top_of_disk, lacks_disk,
+    BucketOptions, Content, KEEPS, LABEL, PASSES, SIZE_LABEL, STREAMED, accept_disk, is_other_disk,
+    is_top_of_disk, lacks_disk,
 };
 pub use stranded::{Stranded, StrandedContent, StrandedFile};
 pub use system_files::{Upload, body_of, collect};

@@ -109,8 +109,6 @@ impl Capsules {
         selection.prefix = path::rooted(&selection.prefix);
         self.allow_listing(context, &selection.prefix).await?;
         let has_catalog = self.records.try_catch_up(context.read).await?;
-        // The wait may have brought a revocation, and a sync client would take an empty list for deletions.
-        self.allow_listing(context, &selection.prefix).await?;
         let is_raw = selection.raw;
         let caller = context.clone();
         let page = move |this: &Self, view: &_| this.page(&caller, view, &selection, has_catalog);

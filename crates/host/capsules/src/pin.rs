@@ -4,10 +4,14 @@
 
 use crate::{
     Attributes, Capsules, Change, Rule, UploadId,
+    inherit::Modules,
     path::{self, IMAGES, PUBLISHERS},
     record::Record,
 };
-use althing_operations::Context;
+use althing_operations::{
+    Context,
+    edit::{Edit, overtaken},
+};
 use althing_protocol::{Error, PublicKey, Result, prefix};
 use althing_realm::{Freshness, View, blocking, blocking_with, kv};
 use althing_transforms::{Chain, Policy, Transform, Trigger, sha256};
@@ -26,30 +30,39 @@ pub(crate) struct Pinned {
 }
 
 impl Capsules {
-    /// Validates a policy and pins its modules. `uploads` maps each `file://` image to its upload name.
+    /// Applies `edit` to the policy of `prefix`, and pins its modules. `uploads` maps each `file://` image to its upload name.
     pub(crate) async fn pin(
         self: &Arc<Self>,
         context: &Context,
         prefix: &str,
-        mut policy: Policy,
+        edit: Edit<Policy>,
         uploads: &BTreeMap<String, String>,
     ) -> Result<Pinned> {
         let prefix = path::prefix(&prefix::read(prefix)?)?;
         path::check_is_free(&prefix)?;
-        policy.check()?;
-        if let Some(placement) = &policy.placement {
+        let (_, keys) = self.keyring.provide().await?;
+        let read = move |_: &Self, view: &View| {
+            let above = Rule::above(view, &prefix)?;
+            // The inherited fields must still be those of the rule above.
+            let key = Rule::key(&above.prefix);
+            let change = removal(view, &prefix)?.expect(&key, Some(kv::revision(view, &key)?));
+            Ok((Rule::edited(view, &prefix, &edit)?, above, change, trusted_keys(view)?))
+        };
+        let (mut rule, above, mut change, trusted) =
+            self.inspect(Freshness::Linearizable, read).await?;
+        if let Some(placement) = &rule.policy.placement {
             self.check_placement(placement.program.clone()).await?;
         }
-        let ((view, keys), old) = (self.keyring.provide().await?, prefix.clone());
-        let (mut change, trusted) =
-            blocking(move || Ok((removal(&view, &old)?, trusted_keys(&view)?))).await?;
-        let transforms = mem::take(&mut policy.transform);
+        let transforms = mem::take(&mut rule.policy.transform);
+        rule.publishers.clear();
         let mut modules = HashMap::new();
-        let mut rule = Rule { prefix, policy, ..Rule::default() };
+        let mut records = Modules::new();
         for mut transform in transforms {
             let named = |error: Error| error.at(format_args!("transform {}", transform.name));
-            let (record, guard) =
-                self.find_module(context, &rule, &transform, uploads).await.map_err(named)?;
+            let (record, guard) = self
+                .find_module(context, [&rule, &above], &transform, uploads)
+                .await
+                .map_err(named)?;
             let hold = self.store.ledger.hold(&record.links);
             let module = self.chains.module(&keys, &record.links).await.map_err(named)?;
             let (hash, module) = blocking(move || Ok((sha256(&module), module))).await?;
@@ -64,6 +77,7 @@ impl Capsules {
             let path = rule.image(&transform);
             change = change.and(guard).put(&path, record.seal(&keys, &path)?).holding(hold);
             modules.insert(transform.image.clone(), module);
+            records.extend(transform.verification.sha256.clone().map(|hash| (hash, record)));
             rule.publishers.extend(publisher.map(|key| key.to_string()));
             rule.policy.transform.push(transform);
         }
@@ -72,21 +86,15 @@ impl Capsules {
             self.chains.compile(rule.transforms(Trigger::OnWrite), Arc::clone(&modules)).await?;
         let on_read = self.chains.compile(rule.transforms(Trigger::OnRead), modules).await?;
         rule.seekable = on_read.is_seekable();
-        let mut notes = Vec::new();
-        for (unused, note) in on_write.unused_args().chain(on_read.unused_args()) {
-            // Clear unused args, because older releases refuse to run a module that has them.
-            let same = rule.policy.transform.iter_mut().filter(|it| **it == *unused);
-            same.for_each(|it| it.args.clear());
-            notes.push(note);
-        }
-        let change = change.put(&Rule::key(&rule.prefix), rule.encode());
+        let notes = on_write.unused_args().chain(on_read.unused_args()).collect();
+        let below = self.hand_down(&keys, &rule.prefix, &rule, &records).await?;
+        let change = change.put(&Rule::key(&rule.prefix), rule.encode()).and(below);
         Ok(Pinned { rule, change, on_read, notes })
     }
 
     /// Checks that the placement program can run. Its image is not pinned: the active one is always used.
     async fn check_placement(self: &Arc<Self>, program: String) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
-        self.realm.check_switched("placement", &view).await?;
         let image =
             blocking_with(self, move |this| this.decisions.placement_image(&view, &program)).await;
         image.map(drop).map_err(|error| error.at("placement"))
@@ -96,7 +104,7 @@ impl Capsules {
     async fn find_module(
         self: &Arc<Self>,
         context: &Context,
-        rule: &Rule,
+        rules: [&Rule; 2],
         transform: &Transform,
         uploads: &BTreeMap<String, String>,
     ) -> Result<(Record, Change)> {
@@ -107,8 +115,12 @@ impl Capsules {
             let record = received.record(Attributes::default());
             return Ok((record, Change::default().holding(received.content.hold)));
         }
-        // An edited copy of a stored policy still refers to its pinned modules by hash.
-        let pinned = self.records.fetch(Freshness::Local, &rule.image(transform)).await?;
+        // An edited copy of a stored policy, and one that inherits, refer to pinned modules by hash.
+        let mut pinned = None;
+        for rule in rules {
+            pinned =
+                pinned.or(self.records.fetch(Freshness::Local, &rule.image(transform)).await?);
+        }
         let found = match (pinned, image.strip_prefix("capsule://")) {
             (Some(pinned), _) => pinned,
             (None, Some(place)) => {
@@ -121,6 +133,13 @@ impl Capsules {
                 )));
             }
         };
+        Ok((found.record, Change::default().expect(&found.path, Some(found.revision))))
+    }
+
+    /// Like [`Self::find_module`], for the module that is pinned at `path`.
+    pub(crate) async fn pinned_module(self: &Arc<Self>, path: &str) -> Result<(Record, Change)> {
+        let found = self.records.fetch(Freshness::Local, path).await?;
+        let found = found.ok_or_else(|| overtaken("policy"))?;
         Ok((found.record, Change::default().expect(&found.path, Some(found.revision))))
     }
 }

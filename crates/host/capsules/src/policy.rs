@@ -1,4 +1,7 @@
 //! Policy storage and lookup by path.
+//!
+//! A rule is stored whole, with the values that it inherits, so the nearest one alone decides. `inherit` keeps those
+//! values current.
 
 use crate::{
     json,
@@ -9,6 +12,7 @@ use althing_realm::{View, kv};
 use althing_transforms::{Policy, Transform, Trigger};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// A policy and the path prefix that it applies to.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -22,9 +26,12 @@ pub struct Rule {
     pub publishers: Vec<String>,
     /// Whether the `on-read` transforms can run on just the requested range of the original.
     pub seekable: bool,
+    /// The fields that the policy does not name. They follow the nearest policy above, or else the defaults.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub inherits: BTreeSet<String>,
 }
 
-/// A rule as stored. Older nodes reject an unknown field inside the policy, but ignore one next to it.
+/// A rule as stored: `trash` stands next to the policy, not inside it.
 #[derive(Serialize, Deserialize)]
 struct StoredRule {
     #[serde(flatten)]
@@ -58,6 +65,12 @@ impl Rule {
             }
         }
         Ok(Self::default())
+    }
+
+    /// The rule that the one at `prefix` inherits from. Blocks.
+    pub(crate) fn above(view: &View, prefix: &str) -> Result<Self> {
+        let parent = path::prefixes(prefix).find(|parent| *parent != prefix);
+        parent.map_or(Ok(Self::default()), |parent| Self::nearest(view, parent))
     }
 
     /// The rule for the capsule at `path`. Blocks.

@@ -95,7 +95,7 @@ impl Capsules {
         }
         let source = self.open(context, from, true).await?;
         let removal = self.remove(context, from).await?.expect(from, Some(source.revision));
-        let until_us = self.realm.grants()?.1.saturating_add(SAVE_US_MAX);
+        let until_us = self.realm.log_time_us().saturating_add(SAVE_US_MAX);
         let mark = Disposable::Duplicate { path: to.clone(), until_us };
         let copy = self.copy_of(context, source, to, None).await?;
         let (copy, _) = copy.amend(|details| details.disposable = Some(mark))?;
@@ -107,8 +107,8 @@ impl Capsules {
 
     /// Whether `route` enters or leaves a private path, which calls for the checks of an ordinary move.
     pub fn changes_privacy(&self, route: &Route) -> Result<bool> {
-        let (grants, now_us) = self.realm.grants()?;
-        let reservation = |path: &str| grants.reservation_id(&need("get", path), now_us);
+        let privacy = self.realm.privacy()?;
+        let reservation = |path: &str| privacy.reservation_id(&need("get", path));
         Ok(reservation(&route.from) != reservation(&route.to))
     }
 }

@@ -1,14 +1,14 @@
 //! Reads the files and keys that a stopped node wrote on its side of a fork. All functions block.
 
 use crate::{
-    Archived, Attributes, attached,
+    Archived, Attributes, Capsules, attached,
     keys::Keys,
     path::{KEYS, is_reserved},
     record::{Record, claimed_size},
     store::{Disk, Part},
 };
 use althing_protocol::{Error, Hash, RealmId, Result, SecretKey};
-use althing_realm::{Replayed, access::is_private, kv};
+use althing_realm::{Replayed, View, access::Privacy, kv};
 use bytes::Bytes;
 use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path, sync::Arc};
 
@@ -43,6 +43,36 @@ pub struct StrandedFile {
 }
 
 impl Stranded {
+    /// Returns the path for a copy of `path` whose content differs, keeping the folder and file extension.
+    pub fn conflict_path(path: &[u8]) -> Vec<u8> {
+        let name = path.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
+        let extension = path.iter().rposition(|byte| *byte == b'.').filter(|dot| *dot > name);
+        let (stem, extension) = path.split_at(extension.unwrap_or(path.len()));
+        [stem, b".salvaged", extension].concat()
+    }
+
+    /// Whether `view` has the same content, at the same path or at a [conflict path](Self::conflict_path).
+    ///
+    /// # Errors
+    /// If either side cannot be read.
+    pub fn is_in(&self, capsules: &Capsules, view: &View) -> Result<bool> {
+        let content = self.content.as_ref().map_err(Error::clone)?;
+        let mut path = self.path.clone();
+        while let Some(stored) = kv::get_binary(view, &path)? {
+            let is_same = match content {
+                StrandedContent::Value(value) => stored.value == *value,
+                StrandedContent::File(file) => capsules
+                    .find(view, &String::from_utf8_lossy(&path))?
+                    .is_some_and(|found| found.is_upload_of(&file.hash)),
+            };
+            if is_same {
+                return Ok(true);
+            }
+            path = Self::conflict_path(&path);
+        }
+        Ok(false)
+    }
+
     /// Calls `take` for each path written by an entry after `shared`, except sidecars and the realm's own keys. `node`
     /// is the stopped node's key, and `dir` its capsule folder.
     pub fn each(
@@ -63,7 +93,7 @@ impl Stranded {
                 return Ok(ControlFlow::Continue(()));
             }
             let content = open(&text, stored.value, keys.as_ref(), &disk);
-            let is_private = is_private(grants, &path, view.applied().timestamp_us);
+            let is_private = Privacy::of(grants, view.applied().timestamp_us).is_private(&path);
             Ok(take(Self { path, is_private, content }))
         })
     }
@@ -133,4 +163,20 @@ fn chunk(disk: &Disk, name: Hash) -> Result<Vec<u8>> {
             "that directory has no whole copy of it; copy capsules/chunks from the other machines into it, and try again",
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn conflict_copy_keeps_the_folder_and_extension() {
+        for (path, second) in [
+            ("/photos/a.b.jpg", "/photos/a.b.salvaged.jpg"),
+            ("/v1.2/notes", "/v1.2/notes.salvaged"),
+            ("/home/.profile", "/home/.profile.salvaged"),
+        ] {
+            assert_eq!(Stranded::conflict_path(path.as_bytes()), second.as_bytes());
+        }
+    }
 }

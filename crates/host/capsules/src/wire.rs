@@ -1,11 +1,11 @@
 //! Messages between the nodes of a realm. Each request has a pipe of its own.
 
 use crate::{counters::Counters, json, tasks::in_time};
-use althing_peers::Pipe;
+use althing_peers::{Pipe, Progress};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use std::{ops::Range, sync::Arc};
+use std::{ops::Range, pin::pin, sync::Arc};
 use uuid::Uuid;
 
 /// Frame size for sending long lists.
@@ -24,7 +24,7 @@ pub(crate) enum Request {
     Run { path: String, index: u64, result: String, range: Range<u64> },
     /// Start recording pinned chunks for GC, and return them on request.
     Witness,
-    /// A store maintenance request. Released nodes know it only by its old name.
+    /// A store maintenance request.
     #[serde(rename = "care")]
     Maintenance(Question),
 }
@@ -46,7 +46,7 @@ pub(crate) enum Question {
     Report { index: u64 },
     /// Garbage-collect unused chunks.
     Collect,
-    /// Free space for a failed put. Older releases reject this request.
+    /// Free space for a failed put.
     MakeRoom(crate::store::Shortage),
     /// Verify the local chunks of all capsules under a prefix.
     Verify { prefix: String },
@@ -65,7 +65,7 @@ impl Line {
 
     pub(crate) async fn send(&mut self, frame: Bytes) -> Result<()> {
         self.counters.peer_sent_bytes.add(frame.len() as u64);
-        in_time(PEER, self.pipe.send(frame)).await
+        unless_stalled(self.pipe.progress(), self.pipe.send(frame)).await
     }
 
     /// Receives the next frame with no timeout. Fails if the connection dies.
@@ -82,7 +82,7 @@ impl Line {
     }
 
     pub(crate) async fn frame(&mut self) -> Result<Bytes> {
-        in_time(PEER, self.awaited()).await
+        unless_stalled(self.pipe.progress(), self.awaited()).await
     }
 
     pub(crate) async fn say(&mut self, message: &(impl Serialize + Sync)) -> Result<()> {
@@ -130,6 +130,21 @@ impl Line {
             Ok(())
         };
         in_time(PEER, end).await
+    }
+}
+
+/// Runs `transfer` for as long as its bytes move. A chunk may take minutes on a slow link that others share.
+async fn unless_stalled<T>(
+    progress: Progress,
+    transfer: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let mut transfer = pin!(transfer);
+    loop {
+        let before = progress.bytes();
+        match in_time(PEER, async { Ok(transfer.as_mut().await) }).await {
+            Err(_) if progress.bytes() > before => {}
+            ended => return ended?,
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! The reserved keys, in which features keep their settings, and the grants that protect them.
 
-use althing_protocol::{NODE_ROLE, PublicKey, RequiredGrant, SYS, v1};
+use althing_protocol::{Error, NODE_ROLE, PublicKey, RequiredGrant, Result, SYS, v1};
 use althing_realm::Realm;
 
 /// Only the realm's owner writes below this path.
@@ -37,22 +37,14 @@ pub fn grants(owners: &[PublicKey]) -> Vec<v1::Grant> {
     owners.chain([grant(format!("role:{NODE_ROLE}"), OF_NODES, NODES)]).collect()
 }
 
-/// Returns the commands that add any of the default [`grants`] that an older realm lacks.
-pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
-    let Ok((grants, now_us)) = realm.grants() else { return Vec::new() };
-    let mut commands = Vec::new();
-    // A node that has just joined has not applied its own membership yet.
-    if !grants.roles(node).any(|role| role == NODE_ROLE) {
-        return commands;
+/// # Errors
+/// `denied` unless only owners may write below [`RESERVED`]. Otherwise any writer could replace keys and policies.
+pub fn check_reserved(realm: &Realm) -> Result<()> {
+    let privacy = realm.privacy()?;
+    if OF_OWNERS.split('|').all(|method| privacy.is_reserved(&need(method, RESERVED))) {
+        return Ok(());
     }
-    if !OF_OWNERS.split('|').all(|method| grants.is_reserved(&need(method, RESERVED), now_us)) {
-        commands.push(format!(
-            "althing grant local '{SYS}/{OF_OWNERS}' --prefix {RESERVED} --exclusive"
-        ));
-    }
-    if OF_NODES.split('|').any(|method| grants.allow(node, &need(method, NODES), now_us).is_err()) {
-        commands
-            .push(format!("althing grant role:{NODE_ROLE} '{SYS}/{OF_NODES}' --prefix {NODES}"));
-    }
-    commands
+    Err(Error::denied(format!(
+        "{RESERVED}: is not reserved for the owners, so no file is stored; `althing status` names the command"
+    )))
 }

@@ -1,6 +1,6 @@
 //! The [`Feature`] trait, and startup and shutdown of a node's features.
 
-use crate::{Duty, NodeContext, ProblemKinds, ProblemReport, Problems, TaskStatus};
+use crate::{Closure, Duty, NodeContext, ProblemKinds, ProblemReport, Problems, TaskStatus};
 use althing_operations::{Context, Operation, Registry};
 use althing_protocol::{PublicKey, Result, SecretKey};
 use althing_realm::Realm;
@@ -37,6 +37,21 @@ pub trait Feature: Send + Sync + 'static {
 
     /// Returns the feature's signing keys, so that log and grant listings can show their names.
     fn named_keys(&self) -> BoxFuture<'_, Result<Vec<NamedKey>>> {
+        Box::pin(ok(Vec::new()))
+    }
+
+    /// Names what would end with the rights of `key`, like `the automation heat`.
+    fn estate(self: Arc<Self>, _key: PublicKey) -> BoxFuture<'static, Result<Vec<String>>> {
+        Box::pin(ok(Vec::new()))
+    }
+
+    /// Gives the caller of `heir` whatever would end with the rights of the key `from`. Returns what it has moved, or
+    /// failed to move.
+    fn hand_over(
+        self: Arc<Self>,
+        _from: PublicKey,
+        _heir: Context,
+    ) -> BoxFuture<'static, Result<Vec<Result<String>>>> {
         Box::pin(ok(Vec::new()))
     }
 
@@ -79,18 +94,24 @@ pub trait RunningNode: Send + Sync {
 pub struct Features {
     realm: Arc<Realm>,
     key: SecretKey,
+    closure: Closure,
     list: Vec<(Arc<dyn Feature>, NodeContext)>,
 }
 
 impl Features {
     /// An empty list. `key` is the node's own key.
     pub fn new(realm: &Arc<Realm>, key: SecretKey) -> Self {
-        Self { realm: Arc::clone(realm), key, list: Vec::new() }
+        Self { realm: Arc::clone(realm), key, closure: Closure::default(), list: Vec::new() }
+    }
+
+    /// Makes the features that are added from now on wait while the realm is closed.
+    pub fn obey(&mut self, closure: Closure) {
+        self.closure = closure;
     }
 
     /// Adds the feature that `make` builds from a new context.
     pub fn add<F: Feature>(&mut self, make: impl FnOnce(NodeContext) -> Arc<F>) -> Arc<F> {
-        let node = NodeContext::new(&self.realm, self.key.clone());
+        let node = NodeContext::new(&self.realm, self.key.clone(), self.closure.clone());
         let feature = make(node.clone());
         self.list.push((Arc::<F>::clone(&feature), node));
         feature
@@ -101,7 +122,7 @@ impl Features {
         &mut self,
         make: impl FnOnce(NodeContext) -> Result<Arc<F>>,
     ) -> Result<Arc<F>> {
-        let node = NodeContext::new(&self.realm, self.key.clone());
+        let node = NodeContext::new(&self.realm, self.key.clone(), self.closure.clone());
         let feature = make(node.clone())?;
         self.list.push((Arc::<F>::clone(&feature), node));
         Ok(feature)

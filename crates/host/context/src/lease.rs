@@ -28,13 +28,6 @@ pub fn grants() -> Vec<v1::Grant> {
     }]
 }
 
-/// If this node may not hold lease `name`, as in older realms, returns the CLI command that grants the permission.
-pub fn missing_grant(node: &NodeContext, name: &str) -> Option<String> {
-    let is_missing = node.realm.allow(&node.key.public(), &leases::need(name)).is_err();
-    is_missing
-        .then(|| format!("althing grant role:{NODE_ROLE} {SYS}/{} --prefix {PREFIX}", leases::HOLD))
-}
-
 /// Looks up lease `name`, regardless of its holder. Blocks.
 ///
 /// # Errors

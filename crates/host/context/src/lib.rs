@@ -3,7 +3,7 @@
 //! ```text
 //!   Features ── add ──> Feature          operations, tasks, problems, duties
 //!                          │
-//!                          └─> NodeContext    the realm, the node's key, tasks, leases, leader-only work
+//!                          └─> NodeContext    the realm, the node's key, leases, and supervised work
 //!
 //!   records                              versioned JSON storage for features
 //!   Transaction, access                  writes to the reserved keys, and their grants
@@ -15,6 +15,7 @@
 //! Out of scope: specific features, capsules, HTTP and tokens.
 
 pub mod access;
+mod closure;
 pub mod container;
 mod context;
 mod duty;
@@ -27,12 +28,15 @@ mod problem;
 pub mod records;
 mod recovery;
 mod retries;
+mod supervisor;
 mod task;
 pub mod titles;
 mod transaction;
+pub mod tzdata;
 pub mod words;
 pub mod zone;
 
+pub use closure::{ClosedBy, Closure};
 pub use context::NodeContext;
 pub use duty::Duty;
 pub use failure::Failure;
@@ -41,5 +45,6 @@ pub use follower::{Followed, Follower};
 pub use problem::{Problem, ProblemKinds, ProblemReport, Problems, ReportedProblem, Urgency};
 pub use recovery::LastRecovery;
 pub use retries::Retries;
+pub use supervisor::{Runs, Wake, Worker};
 pub use task::{TaskError, TaskStatus, note_error, note_state};
 pub use transaction::{Concluded, RevisionCheck, Transaction, Unsigned};

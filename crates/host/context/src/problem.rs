@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// A fault that needs manual attention.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-// Keep the type name that released clients use.
+// The generated clients know the type by this name.
 #[schemars(rename = "Need")]
 pub struct Problem {
     /// An identifier that is stable while the problem lasts.

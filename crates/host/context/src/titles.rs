@@ -1,7 +1,7 @@
 //! Titles: user-assigned Unicode display names.
 //!
 //! Ids are immutable because keys, grants and programs refer to them; titles are display-only. Each title is stored
-//! under a separate key, so that older releases cannot drop it when they rewrite the main record.
+//! under a separate key, so that a change of title leaves the main record as it is.
 
 use crate::NodeContext;
 use crate::records::{self, Folder, Record};

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub type RevisionCheck = fn(&View, &str, u64) -> Result<bool>;
 
 /// Writes that happen together or not at all.
-#[derive(Default)]
+#[derive(Clone, Default)]
 #[must_use = "nothing changes until the transaction is committed"]
 pub struct Transaction {
     /// Required revisions. A second condition on a key does not replace the first.

@@ -1,6 +1,7 @@
 //! Resolves a time zone name to its POSIX TZ rule, the last line of its TZif file. The realm stores the rule because
 //! tzdata may differ between machines.
 
+use crate::tzdata::{LOCALTIME, has_localtime};
 use althing_protocol::{Error, Result, file_error};
 use std::{
     env, fs,
@@ -9,7 +10,6 @@ use std::{
 };
 
 const TABLES: &str = "/usr/share/zoneinfo";
-const LOCAL: &str = "/etc/localtime";
 const FILE_BYTES_MAX: u64 = 1 << 20;
 const HEADER_BYTES: usize = 44;
 const REMEDY: &str =
@@ -32,7 +32,7 @@ impl Zone {
         match env::var("TZ") {
             Ok(text) if text.is_empty() => Self::find("UTC"),
             Ok(text) => Self::find(text.trim_start_matches(':')),
-            Err(_) if Path::new(LOCAL).exists() => Self::find(LOCAL),
+            Err(_) if has_localtime() => Self::find(LOCALTIME),
             Err(_) => Self::find("UTC"),
         }
     }

@@ -11,7 +11,7 @@ mod moment;
 mod page;
 
 pub use excerpt::Excerpt;
-pub use media::{Capture, CaptureSearch, DateSearch, Thumbnail, ThumbnailSize};
+pub use media::{Capture, CaptureSearch, Thumbnail, ThumbnailSize};
 pub use moment::Moment;
 pub use page::{OcrAttachment, OcrBox, OcrLine, OcrPage, OcrSource, Outline, Sheet};
 
@@ -65,8 +65,6 @@ pub enum MediaRequest {
     },
     /// Reads the metadata in an [`Excerpt`] of an image or video. Returns a [`CaptureSearch`].
     Capture,
-    /// The form of `Capture` that members of earlier releases use. Returns a [`DateSearch`].
-    CameraDate,
     /// Reads the date from a Google Takeout JSON file. Returns a [`Moment`] or `null`.
     TakeoutDate,
     /// Reads the date from an XMP file. Returns a [`Moment`] or `null`.

@@ -25,20 +25,6 @@ pub struct Thumbnail {
     pub page_count: Option<u32>,
 }
 
-/// The outcome of looking for a date in an excerpt.
-#[derive(Debug, PartialEq, Serialize, Deserialize)]
-pub enum DateSearch {
-    /// The time at which the picture or video was taken.
-    Found(Moment),
-    /// The file has no date, is damaged, or has an unknown format.
-    Absent,
-    /// The search needs bytes that the excerpt lacks.
-    Needs {
-        /// File offset of the missing data.
-        offset: u64,
-    },
-}
-
 /// What a picture or video records about its capture.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Capture {
@@ -63,26 +49,4 @@ pub struct CaptureSearch {
     pub capture: Capture,
     /// The file offset of metadata that the excerpt lacks.
     pub needs: Option<u64>,
-}
-
-impl From<CaptureSearch> for DateSearch {
-    fn from(search: CaptureSearch) -> Self {
-        match (search.needs, search.capture.taken) {
-            (Some(offset), _) => Self::Needs { offset },
-            (None, Some(taken)) => Self::Found(taken),
-            (None, None) => Self::Absent,
-        }
-    }
-}
-
-impl From<DateSearch> for CaptureSearch {
-    fn from(search: DateSearch) -> Self {
-        let mut converted = Self::default();
-        match search {
-            DateSearch::Found(taken) => converted.capture.taken = Some(taken),
-            DateSearch::Needs { offset } => converted.needs = Some(offset),
-            DateSearch::Absent => {}
-        }
-        converted
-    }
 }

@@ -2,7 +2,7 @@
 
 use crate::{credentials, http};
 use althing_capsules::Capsules;
-use althing_context::{Feature, NodeContext, ProblemKinds, Problems, RunningNode};
+use althing_context::{Feature, NodeContext, ProblemKinds, Problems, RunningNode, Runs};
 use althing_operations::Operation;
 use althing_protocol::Result;
 use althing_realm::Freshness;
@@ -31,12 +31,21 @@ impl Outbound {
         })
     }
 
+    /// Checks that the node may contact other systems.
+    ///
+    /// # Errors
+    /// `conflict` while the realm is closed.
+    pub fn check_is_open(&self) -> Result<()> {
+        self.node.closure.check_is_open()
+    }
+
     /// Posts `body` to the webhook stored as `credential`, with `id` as the `Idempotency-Key`. Service-specific formats
     /// use only `body`'s `text` field.
     ///
     /// # Errors
     /// `unavailable` for transient failures; other errors need manual intervention. Errors never include the URL.
     pub async fn post(&self, credential: &str, id: &str, body: &Value) -> Result<()> {
+        self.check_is_open()?;
         let (address, format) = credentials::webhook(&self.capsules, credential).await?;
         http::post(address, format, id, body)
             .await
@@ -64,9 +73,7 @@ impl Feature for Outbound {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        if !self.node.realm.observes() {
-            self.node.spawn("refreshing tokens", credentials::run(Arc::clone(&self)));
-        }
+        self.node.repeat("refreshing tokens", Runs::OnLeader, &self, credentials::keep);
     }
 
     fn problem_kinds(&self) -> ProblemKinds {

@@ -22,7 +22,7 @@ mod testing;
 
 pub use operations::{JobTroubles, job_troubles, jobs_overview, operations};
 pub use show::{
-    BytesShown, CallShown, ChangeShown, DeliveryShown, GrantShown, InstructionShown, LogShown,
-    ShownCheckpoint, ShownEntry, ShownEvent, ShownExplanation, ShownInstruction, ShownOutcome,
-    explanation_json, show_entry, show_event, show_explanation, show_outcome,
+    BytesShown, CallShown, ChangeShown, DeliveryShown, Difference, GrantShown, InstructionShown,
+    LogShown, ShownCheckpoint, ShownEntry, ShownEvent, ShownExplanation, ShownInstruction,
+    ShownOutcome, explanation_json, show_entry, show_event, show_explanation, show_outcome,
 };

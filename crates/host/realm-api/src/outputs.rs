@@ -42,9 +42,9 @@ pub mod leases {
 /// Outputs of `log.*`.
 pub mod log {
     pub use crate::{
-        BytesShown, CallShown, ChangeShown, DeliveryShown, GrantShown, InstructionShown, LogShown,
-        ShownCheckpoint, ShownEntry, ShownEvent, ShownExplanation, ShownInstruction, ShownOutcome,
-        operations::log::Page,
+        BytesShown, CallShown, ChangeShown, DeliveryShown, Difference, GrantShown,
+        InstructionShown, LogShown, ShownCheckpoint, ShownEntry, ShownEvent, ShownExplanation,
+        ShownInstruction, ShownOutcome, operations::log::Page,
     };
     pub use althing_realm::{Verified, VerifyRange};
 }

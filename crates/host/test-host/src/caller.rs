@@ -17,7 +17,7 @@ pub fn key(number: u8) -> SecretKey {
 /// Builds a request context that signs with `caller`'s key and reads linearizably.
 pub fn context(realm: &Arc<Realm>, caller: u8) -> Context {
     let authority = Arc::new(Signer(Arc::clone(realm), key(caller)));
-    let caller = Caller { key: key(caller).public(), name: "test".into() };
+    let caller = Caller::new(key(caller).public(), "test");
     Context { caller, read: Freshness::Linearizable, authority }
 }
 

@@ -99,6 +99,7 @@ impl TestNode {
         let options = althing_capsules::Options {
             dir: self.dir.path().join("capsules"),
             snapshot_dirs: Vec::new(),
+            gc_holds: Vec::new(),
             bucket: None,
             free_bytes_min: 0,
             cache_bytes: 0,

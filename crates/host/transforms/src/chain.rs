@@ -5,7 +5,6 @@
 //! ```
 
 use crate::{
-    Transform,
     guest::{self, Code, Image, Program},
     limits::{CHUNK_BYTES, RUNNING_MAX},
     pipe::{self, Batch},
@@ -43,15 +42,15 @@ impl Chain {
         self.is_seekable
     }
 
-    /// Returns the transforms whose modules do not accept the configured args, each with a warning.
-    pub fn unused_args(&self) -> impl Iterator<Item = (&Transform, String)> {
+    /// Returns a warning for each transform whose module does not accept the configured args.
+    pub fn unused_args(&self) -> impl Iterator<Item = String> {
         self.programs.iter().filter_map(|program| {
             let Program { transform, code: Code::Image(Image::V0(module)), .. } = &**program else {
                 return None;
             };
             let note = "its args are ignored, because its module has no export `configure`";
             (!transform.args.is_empty() && module.get_export("configure").is_none())
-                .then(|| (transform, format!("transform {}: {note}", transform.name)))
+                .then(|| format!("transform {}: {note}", transform.name))
         })
     }
 

@@ -4,9 +4,9 @@ use crate::{
     Placement, Verification,
     limits::{ARGS_BYTES_MAX, MEMORY_PAGES_MAX, TRANSFORMS_MAX},
 };
-use althing_protocol::{Error, Result, parser_words};
+use althing_protocol::{Error, Result, yaml_words};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::IgnoredAny};
 use std::{collections::BTreeMap, path::Path, time::Duration};
 
 /// Maximum length of a transform name.
@@ -133,21 +133,37 @@ impl Default for Resources {
 }
 
 impl Policy {
+    /// The names of all fields.
+    pub const FIELDS: [&str; 7] = [
+        "transform",
+        "compression",
+        "encryption",
+        "dedupe",
+        "require_signature",
+        "placement",
+        "trash",
+    ];
+
+    /// The fields that `text` names, if [`parse`](Self::parse) accepts it.
+    pub fn fields_in(text: &str) -> Vec<&'static str> {
+        let named: BTreeMap<String, IgnoredAny> = serde_saphyr::from_str(text).unwrap_or_default();
+        Self::FIELDS.into_iter().filter(|field| named.contains_key(*field)).collect()
+    }
+
     /// Reads a policy in YAML or JSON.
     ///
     /// # Errors
     /// `invalid`, with the line and the field.
     pub fn parse(text: &str) -> Result<Self> {
-        let policy: Option<Self> = serde_saphyr::from_str(text).map_err(|error| {
-            Error::invalid(parser_words(text, error).trim_start_matches("error: "))
-        })?;
+        let policy: Option<Self> = serde_saphyr::from_str(text)
+            .map_err(|error| Error::invalid(yaml_words(error).trim_start_matches("error: ")))?;
         // An accidentally empty file must not disable a prefix's transforms.
         let policy = policy.ok_or_else(|| {
             Error::invalid(
                 "policy: is empty; for a policy without transforms, write `transform: []`",
             )
         })?;
-        policy.check().map_err(|it| Error::new(it.kind, parser_words(text, it.message)))?;
+        policy.check()?;
         Ok(policy)
     }
 

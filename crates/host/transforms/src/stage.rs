@@ -62,9 +62,9 @@ fn whole_chunks(
             rest.clear();
         }
     }
-    let mut chunks = piece.chunks_exact(CHUNK_BYTES);
-    rest.extend_from_slice(chunks.remainder());
-    chunks.try_for_each(take)
+    let (chunks, remainder) = piece.as_chunks::<CHUNK_BYTES>();
+    rest.extend_from_slice(remainder);
+    chunks.iter().try_for_each(|chunk| take(chunk))
 }
 
 /// Gathers the output of a guest into batches.

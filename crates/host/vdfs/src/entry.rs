@@ -89,7 +89,7 @@ impl Head {
         Ok((Self::derived(capsules, path, created), revision))
     }
 
-    /// All nodes derive the same id, so `kv put` and `capsule put` need not write one.
+    /// All nodes derive the same id, so `kv put` and `file put` need not write one.
     fn derived(capsules: &Capsules, path: &str, created: u64) -> Self {
         let hash = Hash::of(
             &[&capsules.realm().id().0[..], &created.to_le_bytes(), path.as_bytes()].concat(),

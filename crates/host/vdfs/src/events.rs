@@ -61,6 +61,7 @@ pub fn changed_paths(log: &[LogEntry]) -> Result<BTreeSet<String>> {
 /// Returns the writer name for `key`. Extensions are identified by name, which survives key changes.
 pub(crate) fn writer(realm: &Realm, key: &PublicKey) -> Result<String> {
     let (grants, _) = realm.grants()?;
+    let key = &grants.person_of(key);
     let extension = grants.roles(key).find_map(|role| role.strip_prefix(EXTENSION_ROLE));
     Ok(extension.map_or_else(|| format!("key:{key}"), |name| format!("extension:{name}")))
 }

@@ -50,7 +50,7 @@ impl Feature for Entries {
         // An observer has no realm keys, and so cannot show entries.
         if !self.node.realm.observes() {
             // Shutdown must wait for a running scan, which holds the state open.
-            self.node.spawn_graceful("indexing names", Arc::clone(&self).keep_index());
+            self.node.spawn_graceful("indexing names", &self, Self::keep_index);
         }
     }
 }

@@ -84,9 +84,9 @@ impl Tree {
         let Ok(id) = entry.parse::<uuid::fmt::Hyphenated>().map(Uuid::from) else {
             return Place::at(context, entry, methods).await;
         };
-        let (grants, now_us) = self.capsules.realm().grants_for(&context.caller.key)?;
+        let grantee = self.capsules.realm().grantee(&context.caller.key)?;
         // Do not let a caller with no grants trigger a full tree scan.
-        if !grants.knows(&context.caller.key, now_us) {
+        if grantee.grants().next().is_none() {
             context.allow(&need("get", "/")).await?;
         }
         let path = self.ids.facts(&self.capsules, context.read).await?.path(id);

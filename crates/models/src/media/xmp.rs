@@ -1,7 +1,8 @@
 //! Reads the capture date from XMP, whether embedded or in a file of its own.
 
-use super::{ascii, written_date};
+use super::written_date;
 use althing_models_wire::Moment;
+use althing_protocol::charset::{UTF_8, decode_lossy};
 use quick_xml::{
     NsReader,
     events::Event,
@@ -18,7 +19,8 @@ const PROPERTIES: [&str; 4] = [
 ];
 
 pub(crate) fn xmp_date(packet: &[u8]) -> Option<Moment> {
-    let text = ascii(packet);
+    // A title in another encoding must not make the date unreadable.
+    let text = decode_lossy(packet, UTF_8);
     let mut reader = NsReader::from_str(&text);
     reader.config_mut().expand_empty_elements = true;
     reader.config_mut().allow_dangling_amp = true;
@@ -58,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_attributes_and_elements_in_any_encoding() {
+    fn reads_attributes_and_elements_in_utf8_and_utf16() {
         for content in [
             "<d e:DateTimeOriginal='1987-05-04' x:CreateDate='2020-01-01'/>",
             "<e:DateTimeOriginal>\n 1987-05-04\n</e:DateTimeOriginal>",

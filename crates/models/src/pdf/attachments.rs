@@ -4,11 +4,15 @@ use althing_models_wire::{
     OcrAttachment,
     limits::{ATTACHMENTS_BYTES_MAX, ATTACHMENTS_MAX},
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{
+    Error, Result,
+    charset::{Encoding, UTF_8, WINDOWS_1252, decode, decode_lossy},
+};
 use hayro::hayro_syntax::{
     Pdf,
     object::{self, Array, Dict, Object, Stream},
 };
+use quick_xml::{Reader, events::Event};
 use std::collections::HashSet;
 
 pub(crate) fn attachments(pdf: &Pdf) -> Result<Vec<OcrAttachment>> {
@@ -30,7 +34,13 @@ pub(crate) fn attachments(pdf: &Pdf) -> Result<Vec<OcrAttachment>> {
                 ATTACHMENTS_BYTES_MAX >> 20
             )));
         }
-        found.push(OcrAttachment { name, text: decode(&bytes) });
+        let text =
+            decode(&bytes, declared_encoding(&bytes).unwrap_or(UTF_8)).map_err(|malformed| {
+                Error::invalid(format!(
+                    "the attachment {name:?}: {malformed}; export the PDF again"
+                ))
+            })?;
+        found.push(OcrAttachment { name, text: text.into_owned() });
     }
     Ok(found)
 }
@@ -59,22 +69,30 @@ fn dictionaries<'a>(parent: &Dict<'a>, key: &str) -> Vec<Dict<'a>> {
 
 fn xml_file<'a>(specification: &Dict<'a>) -> Option<(String, Stream<'a>)> {
     let name = ["UF", "F"].iter().find_map(|key| specification.get::<object::String>(key))?;
-    let name = decode(name.as_bytes());
+    // PDF's own encoding has the same accented letters as Windows-1252.
+    let name = decode_lossy(name.as_bytes(), WINDOWS_1252).into_owned();
     let streams = specification.get::<Dict>("EF")?;
     let stream = ["UF", "F"].iter().find_map(|key| streams.get::<Stream>(key))?;
     name.to_ascii_lowercase().ends_with(".xml").then_some((name, stream))
 }
 
-/// Decodes as UTF-16 if there is a byte order mark, else as UTF-8 if valid, else as Latin-1.
-fn decode(bytes: &[u8]) -> String {
-    let wide = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
-        String::from_utf16_lossy(&units)
-    };
-    match (bytes, str::from_utf8(bytes)) {
-        ([0xfe, 0xff, rest @ ..], _) => wide(rest, u16::from_be_bytes),
-        ([0xff, 0xfe, rest @ ..], _) => wide(rest, u16::from_le_bytes),
-        (_, Ok(text)) => text.trim_start_matches('\u{feff}').to_owned(),
-        (_, Err(_)) => bytes.iter().copied().map(char::from).collect(),
+/// The encoding in `<?xml encoding="..."?>`.
+fn declared_encoding(xml: &[u8]) -> Option<&'static Encoding> {
+    let Ok(Event::Decl(declaration)) = Reader::from_reader(xml).read_event() else { return None };
+    let label = declaration.encoding()?.ok()?;
+    // A declaration that can be read as ASCII is not in UTF-16, whatever it says.
+    Some(Encoding::for_label(label.as_bytes())?.output_encoding())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn xml_declares_its_encoding() {
+        let latin = b"<?xml version='1.0' encoding='ISO-8859-1'?><a>K\xe4se</a>";
+        assert_eq!(declared_encoding(latin), Some(WINDOWS_1252));
+        assert_eq!(declared_encoding(b"<?xml version='1.0' encoding='utf-16'?><a/>"), Some(UTF_8));
+        assert_eq!(declared_encoding(b"<a/>"), None);
     }
 }

@@ -1,18 +1,14 @@
 //! `[backup]`: the schedule and the S3 server.
 
 use althing_backup::{
-    archive::{Place, Retention, S3},
-    schedule::{Options, TimeOfDay},
+    archive::S3,
+    schedule::{BucketKeys, ScheduleSettings, Section},
 };
 use althing_protocol::{Error, Result};
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
-
-const INTERVAL_MIN: Duration = Duration::from_secs(1);
-const INTERVAL_MAX: Duration = Duration::from_hours(366 * 24);
 
 section! {
-    /// `[backup]`: backups on a schedule.
+    /// `[backup]`: a change of these settings changes the house's schedule.
     Backup {
         /// A folder, or `s3://BUCKET/FOLDER`; empty for no schedule.
         to: String = String::new(),
@@ -26,6 +22,8 @@ section! {
         heartbeat: String = String::new(),
         /// Whether backups include capsule contents.
         capsules: bool = true,
+        /// Whether to back up in the clear while the realm has no recovery key.
+        unencrypted: bool = false,
         /// How many of the newest backups to keep.
         keep_last: u32 = 3,
         /// For how many days to keep each day's last backup.
@@ -50,43 +48,51 @@ impl Backup {
         S3 { endpoint, region, access_key, secret_key }
     }
 
-    /// Returns the backup schedule, if one is configured.
-    pub(crate) fn schedule(&self) -> Result<Option<Options>> {
-        let Self { to, interval, .. } = self;
-        let parsed = humantime::parse_duration(interval).ok();
-        let interval = parsed.filter(|it| (INTERVAL_MIN..=INTERVAL_MAX).contains(it)).ok_or_else(|| {
-            Error::invalid(format!(
-                "backup.interval {interval:?}: expected a duration from 1s to 366d; write it like \"30min\" or \"24h\""
-            ))
-        })?;
-        let at = (!self.at.is_empty()).then(|| TimeOfDay::parse(&self.at, &self.zone, interval));
-        let at = at.transpose()?;
+    pub(crate) fn check(&self) -> Result<()> {
         if self.heartbeat.contains("://") {
             return Err(Error::invalid(
                 "backup.heartbeat: is a URL, which must be kept secret; run `althing credentials store NAME`, and \
                  give NAME",
             ));
         }
-        if self.keep_last == 0 {
-            return Err(Error::invalid("backup.keep_last: must be at least 1"));
+        let Section { settings, keys } = self.section(0);
+        settings.check(&keys)
+    }
+
+    /// What the schedule takes from these settings, which are those of the machine `member`.
+    pub(crate) fn section(&self, member: u64) -> Section {
+        let Self {
+            to,
+            interval,
+            at,
+            zone,
+            heartbeat: _,
+            capsules,
+            unencrypted,
+            keep_last,
+            keep_daily,
+            keep_weekly,
+            endpoint,
+            region,
+            access_key,
+            secret_key,
+        } = self.clone();
+        Section {
+            settings: ScheduleSettings {
+                to,
+                member,
+                interval,
+                at,
+                zone,
+                capsules,
+                unencrypted,
+                keep_last,
+                keep_daily,
+                keep_weekly,
+                endpoint,
+                region,
+            },
+            keys: BucketKeys { access_key, secret_key },
         }
-        if to.is_empty() {
-            return Ok(None);
-        }
-        // Reject relative paths, because the service's working directory differs from the user's.
-        if !to.starts_with('/') && !to.contains("://") {
-            return Err(Error::invalid(format!(
-                "backup.to {to:?}: is not an absolute path; write it like \"/mnt/disk/althing\" or \
-                 \"s3://BUCKET/FOLDER\""
-            )));
-        }
-        let place = match Place::parse(to, &self.s3())? {
-            // The folder may not exist until the first backup creates it.
-            Place::File(path) => Place::Folder(path),
-            place => place,
-        };
-        let retention =
-            Retention { last: self.keep_last, daily: self.keep_daily, weekly: self.keep_weekly };
-        Ok(Some(Options { place, interval, at, capsules: self.capsules, retention }))
     }
 }

@@ -59,6 +59,7 @@ impl Settings {
         Ok(Options {
             dir: data_dir::capsules(&dir),
             snapshot_dirs: data_dir::snapshots(&dir)?,
+            gc_holds: crate::replaced::marks(&dir)?,
             bucket: Some(bucket).filter(|bucket| !bucket.url.is_empty()),
             free_bytes_min: for_log.saturating_add(own.reserve_bytes),
             cache_bytes: own.cache_bytes,
@@ -66,7 +67,7 @@ impl Settings {
             background_bytes_per_second: Some(own.background_bytes_per_second)
                 .filter(|rate| *rate > 0),
             gone_after: Duration::from_secs(own.gone_seconds.into()),
-            is_often_off: self.node.configured_labels().contains_key(althing_capsules::OFTEN_OFF),
+            is_often_off: self.node.configured_labels().contains_key(althing_protocol::OFTEN_OFF),
             steady_for: Duration::from_secs(own.steady_seconds.into()),
             collect_every: every(own.gc_hours),
             scrub_every: every(own.scrub_hours),

@@ -1,13 +1,13 @@
 //! Edits one line of a hand-maintained TOML file, preserving all other lines and comments.
 
 use super::{DEFAULT_FILE, section_off};
-use althing_protocol::{Error, Result, parser_words};
+use althing_protocol::{Error, Result};
 use toml::de::DeTable;
 
 /// Returns `text` with the matching key in `section` replaced by `line`. A comment like `# key = 1` unsets the key.
 pub(crate) fn with_line(text: &str, section: &str, line: &str) -> Result<String> {
     let (name, _) = line.trim_start_matches("# ").split_once(" = ").unwrap_or_default();
-    let root = DeTable::parse(text).map_err(|error| Error::invalid(parser_words(text, error)))?;
+    let root = DeTable::parse(text).map_err(|error| Error::invalid(error.to_string()))?;
     let keys = section.split('.').try_fold(root.as_ref(), |it, at| it.get(at)?.as_ref().as_table());
     let changed = match keys.and_then(|keys| keys.get_key_value(name)) {
         Some((key, value)) => [&text[..key.span().start], line, &text[value.span().end..]].concat(),

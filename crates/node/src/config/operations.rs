@@ -1,17 +1,17 @@
 //! Gets and sets individual settings, directly on a stopped node or through operations on a running one.
 
-use super::{
-    Backup, Config, Overrides, default_of, flat, read, split_entry, variable, with_setting,
-};
-use crate::{LOCAL, api, data_dir};
-use althing_backup::schedule::Schedule;
+use super::keys::{default_of, flat, split_entry, variable, with_setting};
+use super::{Backup, Config, Overrides, read};
+use crate::{api, data_dir};
+use althing_backup::schedule::{Schedule, check_is_outside};
 use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result};
-use althing_realm::{Realm, blocking};
-use parking_lot::{Mutex, MutexGuard};
+use althing_realm::{Freshness, Realm, blocking};
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{net::SocketAddr, path::Path, sync::Arc};
+use serde_json::{Value, json};
+use std::{net::SocketAddr, sync::Arc};
 
 /// Maximum attempts to announce a new address. Each waits one second.
 const ANNOUNCE_TRIES: usize = 10;
@@ -80,10 +80,8 @@ impl Config {
         let mut overrides = self.overrides.clone();
         let text = with_setting(&read(&path, overrides.file.is_some())?, &key, value.as_deref())?;
         // Checked here and not in `check`, because a node already configured this way must still start.
-        if key == "backup.to" && value.as_deref().is_some_and(|to| is_inside(to, &self.dir)) {
-            return Err(Error::invalid(
-                "backup.to: is inside the data directory, and would be lost with it; name a folder on another disk",
-            ));
+        if let Some(to) = value.as_deref().filter(|_| key == "backup.to") {
+            check_is_outside(to.trim_matches(['"', '\'']), &self.dir)?;
         }
         // Validate the value even if a flag overrides it, because a later start may lack the flag.
         overrides.flags.extend(value.map(|value| (key.clone(), value)));
@@ -91,13 +89,6 @@ impl Config {
         data_dir::rewrite(&path, &text)?;
         self.get(ConfigGetInput { key })
     }
-}
-
-/// Returns whether `to` is inside `dir`, following symlinks. `to` need not exist and may be TOML-quoted.
-fn is_inside(to: &str, dir: &Path) -> bool {
-    let to = Path::new(to.trim_matches(['"', '\'']));
-    let existing = to.ancestors().find_map(|folder| folder.canonicalize().ok());
-    existing.zip(dir.canonicalize().ok()).is_some_and(|(to, dir)| to.starts_with(dir))
 }
 
 /// A running node's configuration. Only two changes apply without a restart: the backup schedule, and first setting
@@ -110,37 +101,28 @@ pub(crate) struct Live {
 }
 
 impl Live {
+    /// Settings expose the machine's folders and ports, so no grant opens them to others.
     pub(crate) fn operations(self: &Arc<Self>) -> Vec<Operation> {
-        let live = Arc::clone(self);
-        let usual = move || {
-            let backup = &live.config.lock().settings.backup;
-            (backup.to.clone(), backup.s3())
-        };
+        let remedy = "on the node's machine, run `althing config` without a token file, or open the address that \
+                      `althing page` prints";
         vec![
-            althing_backup::operation(&self.schedule.backups, LOCAL, usual),
             Operation::query(
                 api::CONFIG_GET,
-                "Shows a setting of this node. Only for the caller local.",
+                "Shows a setting of this node.",
                 GrantTemplate::none(),
                 |_| Ok(None::<RequiredGrant>),
-                with(self, |it, context, input| blocking(move || it.open(&context)?.get(input))),
-            ),
+                with(self, Self::get),
+            )
+            .only_for_local(remedy),
             Operation::local_action(
                 api::CONFIG_SET,
-                "Checks a setting, and writes it into this node's file. Only for the caller local.",
+                "Checks a setting, and writes it into this node's file.",
                 GrantTemplate::none(),
                 |_| Ok(None::<RequiredGrant>),
                 with(self, Self::change),
-            ),
+            )
+            .only_for_local(remedy),
         ]
-    }
-
-    /// Locks the config, for the `local` caller only. Settings expose the machine's folders and ports, so access cannot
-    /// be granted to others.
-    fn open(&self, context: &Context) -> Result<MutexGuard<'_, Config>> {
-        let refusal = "settings: only the caller local may see or change them; on the node's machine, run \
-                       `althing config` without a token file, or open the address that `althing page` prints";
-        (context.caller.name == LOCAL).then(|| self.config.lock()).ok_or(Error::denied(refusal))
     }
 
     async fn change(
@@ -148,7 +130,7 @@ impl Live {
         context: Context,
         mut input: ConfigSetInput,
     ) -> Result<Setting> {
-        let listens = self.open(&context)?.settings.peers.listen.0.is_some();
+        let listens = self.config.lock().settings.peers.listen.0.is_some();
         let address = input.value.as_deref().and_then(|value| value.parse::<SocketAddr>().ok());
         let is_first = input.key == "peers.listen" && !listens && !self.realm.observes();
         // Bind before saving, because saving a port that is in use would prevent the node from starting.
@@ -162,22 +144,41 @@ impl Live {
                 self.realm.announced().await;
             }
         }
-        blocking(move || self.set(&context, input)).await
+        let key = input.key.clone();
+        let live = Arc::clone(&self);
+        blocking(move || live.set(input)).await?;
+        if let Some(name) = key.strip_prefix("backup.").filter(|_| !self.realm.observes()) {
+            let section = self.config.lock().settings.backup.section(self.realm.me());
+            self.schedule.configure(section, name).await?;
+        }
+        self.get(context, ConfigGetInput { key }).await
     }
 
-    fn set(&self, context: &Context, input: ConfigSetInput) -> Result<Setting> {
-        let mut running = self.open(context)?;
+    /// A setting of the backup schedule has the house's value, whichever machine has set it.
+    async fn get(self: Arc<Self>, _: Context, input: ConfigGetInput) -> Result<Setting> {
+        let live = Arc::clone(&self);
+        let mut setting = blocking(move || live.config.lock().get(input)).await?;
+        if let Some(name) = setting.key.strip_prefix("backup.") {
+            let status = self.schedule.status(Freshness::Local).await?;
+            match json!(status.settings.map(|shown| shown.settings))[name].take() {
+                Value::Null => {}
+                Value::String(text) => setting.value = text,
+                value => setting.value = value.to_string(),
+            }
+        }
+        Ok(setting)
+    }
+
+    fn set(&self, input: ConfigSetInput) -> Result<()> {
+        let mut running = self.config.lock();
         if input.names_program() {
             let remedy = "run `althing config set` as a user who may write the node's file";
             return Err(Error::denied(format!("setting {}: names a program; {remedy}", input.key)));
         }
-        let key = running.set(input)?.key;
+        running.set(input)?;
         let next = Config::load(&running.dir, &running.overrides)?.settings;
-        let backup = Backup { heartbeat: running.settings.backup.heartbeat.clone(), ..next.backup };
-        if backup != running.settings.backup {
-            self.schedule.change(backup.schedule()?);
-            running.settings.backup = backup;
-        }
-        running.get(ConfigGetInput { key })
+        running.settings.backup =
+            Backup { heartbeat: running.settings.backup.heartbeat.clone(), ..next.backup };
+        Ok(())
     }
 }

@@ -1,5 +1,6 @@
-use super::*;
+use super::{keys::defaults, *};
 use althing_protocol::Kind;
+use std::{fs, path::Path};
 
 fn load(text: &str, environment: &[(&str, &str)], flags: &[(&str, &str)]) -> Result<Settings> {
     let owned = |pairs: &[(&str, &str)]| {
@@ -152,11 +153,12 @@ fn an_explicit_config_file_must_exist() {
 }
 
 #[test]
-fn error_identifies_the_bad_character_in_pasted_text() {
-    let space = refusal("[http]\nlisten\u{a0}= \"127.0.0.1:0\"\n", &[], &[]);
-    assert!(space.contains("line 2 has a no-break space, U+00A0"), "{space}");
-    let quotes = refusal("[http]\nlisten = “127.0.0.1:0”\n", &[], &[]);
-    assert!(quotes.contains("line 2 has curly quotes"), "{quotes}");
+fn error_names_the_line_of_a_bad_character_in_pasted_text() {
+    for text in ["[http]\nlisten\u{a0}= \"127.0.0.1:0\"\n", "[http]\nlisten = “127.0.0.1:0”\n"]
+    {
+        let error = refusal(text, &[], &[]);
+        assert!(error.contains("line 2"), "{error}");
+    }
 }
 
 #[test]
@@ -264,4 +266,12 @@ fn the_outer_address_supplies_the_host_for_peers() {
         let message = refusal("", &[("ALTHING_NODE_ADDRESS", wrong)], &[]);
         assert!(message.contains("ALTHING_NODE_ADDRESS"), "{message}");
     }
+}
+
+#[test]
+fn a_huge_file_is_refused_unread() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    file.as_file().set_len(100 << 30).unwrap();
+    let refused = read(file.path(), true).unwrap_err();
+    assert!(refused.message.contains("larger than the limit"), "{refused}");
 }

@@ -195,21 +195,27 @@ fn lock(dir: &Path) -> Result<File> {
 /// Closes `dir` to other users, because it will hold keys.
 fn take_ownership(dir: &Path) -> Result<()> {
     let user = rustix::process::geteuid().as_raw();
-    let take = || -> io::Result<()> {
-        if fs::metadata(dir)?.uid() != user {
-            chown(dir, Some(user), None)?;
+    let refused = |reason: String| {
+        move |error: io::Error| match error.kind() {
+            io::ErrorKind::PermissionDenied => {
+                Error::unavailable(format!("data directory {}: {reason}", dir.display()))
+            }
+            _ => failed("write", dir)(error),
         }
-        fs::set_permissions(dir, Permissions::from_mode(0o700))
     };
-    take().map_err(|error| match error.kind() {
-        io::ErrorKind::PermissionDenied => Error::unavailable(format!(
-            "data directory {}: belongs to another user, so it cannot be made private; run `sudo chown {user} {}`, \
-             or name a new folder inside it",
-            dir.display(),
+    let found = fs::metadata(dir).map_err(failed("read", dir))?;
+    if found.uid() != user {
+        chown(dir, Some(user), None).map_err(refused(format!(
+            "belongs to another user, so it cannot be made private; run `sudo chown {user} {}`, or name a new folder \
+             inside it",
             shell_word(&dir.to_string_lossy())
-        )),
-        _ => failed("write", dir)(error),
-    })
+        )))?;
+    }
+    fs::set_permissions(dir, Permissions::from_mode(0o700)).map_err(refused(
+        "its file system forbids chmod, as a dataset with the ACL mode \"restricted\" does, so the keys cannot be kept \
+         private; set the ACL mode to passthrough or discard, or name a folder on another dataset"
+            .into(),
+    ))
 }
 
 fn check_vacant(dir: &Path) -> Result<()> {

@@ -3,7 +3,7 @@
 //! A second process fails to lock, unless the holder is `althing doctor`. Users and monitoring tools may run that
 //! command at any time, even during node startup, so the node waits for it to finish.
 
-use super::{LOCK_FILE, capsules, failed, realm};
+use super::{LOCK_FILE, capsules, failed, realm, swap};
 use althing_protocol::{Error, Result};
 use std::fs::{File, OpenOptions, TryLockError};
 use std::os::unix::fs::OpenOptionsExt;
@@ -48,14 +48,15 @@ fn wait_for_turn(dir: &Path) -> Option<File> {
 }
 
 fn lock_file(dir: &Path) -> Result<File> {
-    if !realm(dir).is_dir() && capsules(dir).exists() {
+    let has_realm = realm(dir).is_dir() || swap::committed(dir)?.is_some();
+    if !has_realm && capsules(dir).exists() {
         return Err(Error::not_found(format!(
             "{}: is missing, but the node's capsules are there; mount its disk, or run \
              `althing restore` with a backup",
             realm(dir).display()
         )));
     }
-    if !realm(dir).is_dir() {
+    if !has_realm {
         return Err(Error::not_found(format!(
             "data directory {}: holds no realm; if its disk is missing, mount it. Otherwise, in a new or empty \
              folder, make one with `althing init`, join one with `althing join`, or restore a backup with \
@@ -73,7 +74,7 @@ fn lock_file(dir: &Path) -> Result<File> {
         .map_err(failed("lock", &path))?;
     for _ in 0..LOCK_TRIES {
         match file.try_lock() {
-            Ok(()) => return Ok(file),
+            Ok(()) => return swap::finish(dir).map(|()| file),
             // A client that checks for a running node holds the lock briefly.
             Err(TryLockError::WouldBlock) => std::thread::sleep(LOCK_RETRY),
             Err(TryLockError::Error(error)) => return Err(failed("lock", &path)(error)),

@@ -42,9 +42,13 @@ pub(super) fn check(
         notes.find("backup-none", finding, remedy, Some("althing backup PLACE"));
     }
     if status.recovery_key.is_none() {
-        notes.see("The realm has no recovery key, so backups are not encrypted. `althing key recovery` makes one.");
+        notes.see(
+            "The realm has no recovery key, which backups need. `althing key recovery` makes one.",
+        );
     }
-    if let Some(last) = status.last.as_ref().filter(|last| !last.is_encrypted) {
+    if let Some(last) =
+        status.last.as_ref().filter(|last| !last.is_encrypted && status.clear.is_empty())
+    {
         notes.find(
             "backup-clear",
             format!(
@@ -66,6 +70,14 @@ pub(super) fn check(
     if let Some(schedule) = &status.schedule {
         let interval = span(schedule.interval_seconds.saturating_mul(super::SECOND_US));
         notes.see(format!("A schedule writes to {} every {interval}.", schedule.to));
+        if let Some(shown) = &status.settings {
+            let next = shown.next_us.map(|us| format!(" The next backup is due at {}.", date(us)));
+            notes.see(format!(
+                "Machine {} runs it.{}",
+                shown.settings.member,
+                next.unwrap_or_default()
+            ));
+        }
     } else {
         notes.see("No backups are scheduled. Set backup.to to schedule them.");
     }

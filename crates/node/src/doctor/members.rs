@@ -130,20 +130,6 @@ pub(super) fn versions(semantics: u32, members: &Members) -> Notes {
             Vec::from_iter(each).join(", ")
         );
         notes.find("binaries-differ", finding, remedy, Some("althing semantics"));
-    } else if semantics < SEMANTICS {
-        notes.see(format!("`althing semantics {SEMANTICS}` switches to the newest number."));
     }
     notes
-}
-
-/// Reports missing capsule grants, which realms created by the first release lack.
-pub(super) fn grants(notes: &mut Notes, commands: &[String]) {
-    if !commands.is_empty() {
-        notes.find(
-            "grants-missing",
-            "The realm was created before file storage existed, and lacks the grants for it.",
-            "Give the grants once, on the machine that made the realm.",
-            Some(&commands.join(" && ")),
-        );
-    }
 }

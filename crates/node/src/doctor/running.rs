@@ -22,7 +22,7 @@ use althing_address::PeerPort;
 use althing_backup::schedule::Status;
 use althing_capsules::Report;
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, task::spawn, with};
-use althing_protocol::{Error, PublicKey, Result, SYS};
+use althing_protocol::{Error, Result, SYS};
 use althing_realm::{Examined, Freshness, MemberShown, Realm, blocking, blocking_with, now_us};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -32,6 +32,7 @@ use std::{
 };
 use tokio::sync::Mutex;
 
+const RUNNING: &str = "The node is running.";
 const ACCEPT: &str = "clock_accept";
 /// A disk probe is cached this long for all callers, so that a read-only caller cannot wear out the disk.
 const PROBE_CACHE_TTL: Duration = Duration::from_secs(10);
@@ -66,7 +67,6 @@ pub(crate) struct Doctor {
     realm: Arc<Realm>,
     features: NodeFeatures,
     settings: Settings,
-    node: PublicKey,
     port: u16,
     tls: Option<Arc<Tls>>,
     /// The cached disk probe. The mutex also serialises disk examinations.
@@ -92,7 +92,8 @@ pub(crate) fn operations(doctor: &Arc<Doctor>, house: &Arc<Reader>) -> Vec<Opera
             with(&doctor.realm, |realm: Arc<Realm>, _, _: Nothing| {
                 blocking(move || Ok(ClockAccepted { lead_us: realm.accept_clock()? }))
             }),
-        ),
+        )
+        .works_alone(),
     ]
 }
 
@@ -101,14 +102,12 @@ impl Doctor {
         realm: &Arc<Realm>,
         features: &NodeFeatures,
         settings: &Settings,
-        node: PublicKey,
         reach: &Reach,
     ) -> Arc<Self> {
         Arc::new(Self {
             realm: Arc::clone(realm),
             features: features.clone(),
             settings: settings.clone(),
-            node,
             port: reach.port,
             tls: reach.tls.clone(),
             probed: Arc::default(),
@@ -142,7 +141,7 @@ impl Doctor {
         // On a stopped realm, any other finding would be a consequence of the stop, or stale.
         let checks = match self.realm.stopped() {
             None => self.check_thoroughly(&house.now().await?).await?,
-            Some(_) => vec![("node", self.tasks())],
+            Some(_) => vec![("node", Notes::new(RUNNING))],
         };
         let mut tasks = self.features.all.tasks();
         if context.allow(&RequiredGrant::new(SYS, "log_read")).await.is_err() {
@@ -165,17 +164,6 @@ impl Doctor {
         findings.retain(|finding| quick.iter().all(|it| it.id != finding.id));
         *self.hidden.lock() = Hidden { findings, since: Instant::now() };
         Ok(checks)
-    }
-
-    fn tasks(&self) -> Notes {
-        let mut notes = Notes::new("The node is running.");
-        for task in self.features.all.tasks().iter().filter(|task| task.has_crashed) {
-            let finding =
-                format!("The task \"{}\" of the {} has crashed.", task.name, task.feature);
-            let remedy = "Start the node again. Its diagnostics have the cause; please report it.";
-            notes.find("task-crashed", finding, remedy, None);
-        }
-        notes
     }
 
     async fn checks(
@@ -201,11 +189,8 @@ impl Doctor {
         let low_water_bytes = self.settings.data.disk_low_water_bytes;
         let validity = self.tls.as_deref().map(Tls::validity).transpose();
         let maker = Maker::of(&self.settings, Maker::RunningNode);
-        let mut versions = members::versions(examined.semantics, members);
         let mut of_member = Vec::new();
         if !self.realm.observes() {
-            let missing = althing_context::access::missing_grants(&self.realm, &self.node);
-            members::grants(&mut versions, &missing);
             of_member = vec![
                 ("images", contents::images(&examined)),
                 ("capsules", contents::capsules(capsules)),
@@ -217,11 +202,11 @@ impl Doctor {
         }
         ports::name(&mut ports, &self.features.address);
         let of_each_node = [
-            ("node", self.tasks()),
+            ("node", Notes::new(RUNNING)),
             ("quorum", members::quorum(house, members)),
             ("clocks", clocks::check(&clocks)),
             ("disk", disk::check(examined.free_bytes, low_water_bytes, &probe)),
-            ("versions", versions),
+            ("versions", members::versions(examined.semantics, members)),
             ("ports", ports),
             ("certificates", ports::certificate(validity, maker, now_us)),
         ];
@@ -235,9 +220,11 @@ impl Doctor {
             status.map(|it| Status { schedule: it.schedule.filter(|_| !is_orphaned), ..it });
         // Checking the backup location may wake its disk.
         let to = match depth {
-            Depth::Thorough => self.features.live.config.lock().settings.backup.to.clone(),
-            Depth::Quick => String::new(),
+            Depth::Thorough => status.as_ref().ok().and_then(|it| it.settings.as_ref()),
+            Depth::Quick => None,
         };
+        let to =
+            to.filter(|it| it.is_reached_here).map(|it| it.settings.to.clone()).unwrap_or_default();
         blocking(move || Ok(backup::check(status, files, &to, true, now_us()))).await
     }
 

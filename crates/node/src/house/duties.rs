@@ -1,7 +1,7 @@
 //! Records each member's duties in the realm, so that other members can report what stops while it is offline.
 
 use althing_capsules::{Capsules, Change};
-use althing_context::{Duty, Feature, Features, NodeContext, RunningNode, note_error};
+use althing_context::{Duty, Feature, Features, NodeContext, RunningNode, Runs, Wake, Worker};
 use althing_operations::Operation;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
@@ -53,22 +53,8 @@ pub(crate) struct DutyRecorder {
 }
 
 impl DutyRecorder {
-    /// A sole member keeps no record, so its first one is due as soon as another machine joins.
-    async fn wait_until_due(&self) {
-        let realm = &self.node.realm;
-        let mut applied = realm.applied();
-        let is_alone = || realm.members().is_ok_and(|members| members.len() < 2);
-        tokio::time::sleep(if is_alone() { ALONE_INTERVAL } else { POLL_INTERVAL }).await;
-        while is_alone() && applied.changed().await.is_ok() {
-            tokio::time::sleep(ALONE_INTERVAL).await;
-        }
-    }
-
     async fn record(&self) -> Result<()> {
         let realm = &self.node.realm;
-        if realm.observes() || realm.members()?.len() < 2 {
-            return Ok(());
-        }
         let duties = of(&self.features).await?;
         let mut known = self.capsules.inspect(Freshness::Local, |_, view| recorded(view)).await?;
         if known.remove(&realm.me()).unwrap_or_default() == duties {
@@ -82,6 +68,25 @@ impl DutyRecorder {
     }
 }
 
+struct Rounds {
+    recorder: Arc<DutyRecorder>,
+    is_first: bool,
+}
+
+impl Worker for Rounds {
+    async fn round(&mut self) -> Result<Wake> {
+        let is_first = std::mem::take(&mut self.is_first);
+        // A sole member keeps no record, so its first one is due as soon as another machine joins.
+        if self.recorder.node.realm.members()?.len() < 2 {
+            return Ok(Wake::OnChange(ALONE_INTERVAL));
+        }
+        if !is_first {
+            self.recorder.record().await?;
+        }
+        Ok(Wake::After(POLL_INTERVAL))
+    }
+}
+
 impl Feature for DutyRecorder {
     fn name(&self) -> &'static str {
         "house"
@@ -92,14 +97,8 @@ impl Feature for DutyRecorder {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        let this = Arc::clone(&self);
-        self.node.spawn("recording this machine's duties", async move {
-            loop {
-                this.wait_until_due().await;
-                if let Err(error) = this.record().await {
-                    note_error(&error);
-                }
-            }
+        self.node.work("recording this machine's duties", Runs::OnMembers, &self, |recorder| {
+            Rounds { recorder, is_first: true }
         });
     }
 }

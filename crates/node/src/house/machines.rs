@@ -1,6 +1,6 @@
 //! The state of each machine, and its role in the realm.
 
-use super::{Facts, Machine, MemberFacts, State, outlook};
+use super::{Facts, Machine, MemberFacts, State, links, outlook};
 use althing_realm::Comparison;
 
 /// Maximum lag, in entries, before a member is shown as catching up. Under load, some entries are always in flight.
@@ -22,7 +22,10 @@ impl Machine {
             leads,
             here: facts.me == shown.id,
             state,
-            says: says.to_owned(),
+            says: match links::slowness(member) {
+                Some(slowness) => format!("{says}, over a slow link ({slowness})"),
+                None => says.to_owned(),
+            },
             // Keep the timestamp fixed while the member is offline, or the status would change every second.
             heard_us: member.silent_since_us.or(heard_us),
             // A leader that has never heard from a member takes its log to be empty.

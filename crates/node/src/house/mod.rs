@@ -9,8 +9,9 @@ pub(crate) mod capsules;
 mod duties;
 pub(crate) mod history;
 mod jobs;
+mod links;
+mod log_readers;
 mod machines;
-mod old_access;
 mod outlook;
 mod private;
 mod problems;
@@ -22,6 +23,7 @@ mod safety;
 mod stars;
 mod summary;
 mod survey;
+mod tasks;
 #[cfg(test)]
 mod tests;
 mod unknown;
@@ -31,9 +33,11 @@ mod without;
 pub(crate) use along::ObserverStatus;
 pub use althing_context::Problem;
 pub(crate) use duties::DutyRecorder;
+pub(crate) use log_readers::LogReaders;
 pub use outlook::{Effect, EffectKind};
 pub(crate) use read::{Reader, operations, required_grant};
 pub use room::Room;
+pub(crate) use tasks::TaskWatch;
 pub use without::{Outlook, WithoutInput};
 
 use crate::doctor::Finding;
@@ -269,7 +273,7 @@ impl MemberFacts {
     }
 
     fn is_often_off(&self) -> bool {
-        !self.is_voter() && self.shown.labels.contains_key(althing_capsules::OFTEN_OFF)
+        !self.is_voter() && self.shown.labels.contains_key(althing_protocol::OFTEN_OFF)
     }
 
     fn history(&self) -> Comparison {
@@ -290,12 +294,14 @@ impl MemberFacts {
     }
 
     fn unfit_cause(&self) -> Option<UnfitCause> {
-        let live = self.shown.live.as_ref()?;
-        let name = live.unfit_cause.as_deref().unwrap_or_default();
-        Some(UnfitCause::received(name, live.unfit.as_deref()?))
+        self.shown.live.as_ref()?.unfit_cause.as_deref().map(UnfitCause::named)
     }
 
+    /// Why it cannot lead. A member with a slow link does lead if no better one can.
     fn unfit(&self) -> Option<&str> {
+        if self.unfit_cause() == Some(UnfitCause::SlowLink) {
+            return None;
+        }
         self.shown.live.as_ref()?.unfit.as_deref()
     }
 }

@@ -266,9 +266,7 @@ fn unreported(facts: &Facts) -> Option<Effect> {
         return Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text));
     }
     let member = facts.answering().find(|member| !facts.reports.contains_key(&member.shown.id))?;
-    let text = format!(
-        "{} does not report what it stores. It may be busy, unreachable, or running an older version",
-        member.name
-    );
+    let text =
+        format!("{} does not report what it stores. It may be busy or unreachable", member.name);
     Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
 }

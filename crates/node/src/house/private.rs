@@ -2,12 +2,11 @@
 
 use super::{Facts, Problem};
 use althing_protocol::Result;
-use althing_realm::{Realm, access::is_private};
+use althing_realm::Realm;
 
 pub(super) fn hide(facts: &mut Facts, realm: &Realm) -> Result<()> {
-    let (table, now_us) = realm.grants()?;
-    let is_private =
-        |series: &str| is_private(&table, &althing_readings::need(series).path, now_us);
+    let privacy = realm.privacy()?;
+    let is_private = |series: &str| privacy.is_private(&althing_readings::need(series).path);
     let hidden =
         facts.silences.extract_if(.., |it| is_private(&format!("{}/{}/", it.node, it.plugin)));
     facts.private_silences = hidden.map(|silence| silence.since_us).collect();

@@ -1,8 +1,8 @@
 //! Problems that need attention. Faults that resolve on their own are not reported.
 
 use super::{
-    Facts, MemberFacts, Problem, Quorum, capsules, counted, history, jobs, outlook, room, safety,
-    words,
+    Facts, MemberFacts, Problem, Quorum, capsules, counted, history, jobs, links, outlook, room,
+    safety, words,
 };
 use althing_capsules::Report;
 use althing_context::Urgency;
@@ -54,6 +54,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
     // Report this only as a last resort: a problem above is usually the cause and has a better remedy.
     problems.extend((now.refuses_puts && problems.is_empty()).then(no_room));
     problems.extend(safety::problems(facts));
+    problems.extend(links::problem(facts));
     problems.extend(of_features(Urgency::Data));
     problems.extend(letters(facts));
     problems.extend(jobs::problems(facts.jobs, facts.now_us));
@@ -215,6 +216,7 @@ fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
             let title = format!("The clock of {name} is wrong");
             ("clock", title, "Turn on network time on that machine.")
         }
+        UnfitCause::SlowLink => return None,
         UnfitCause::AwaitsImage if lasts_us < IMAGE_WAIT_US_MAX => return None,
         UnfitCause::Compiling if lasts_us < COMPILING_US_MAX => return None,
         UnfitCause::Other if since_us.is_some() && lasts_us < PASSING_US_MAX => return None,

@@ -2,7 +2,7 @@
 
 use super::survey::{self, Reporter, Survey};
 use super::{
-    Facts, House, MemberFacts, Outlook, WithoutInput, duties, old_access, private, report, stars,
+    Facts, House, MemberFacts, Outlook, WithoutInput, duties, private, report, stars,
     unknown::Unknown,
 };
 use crate::api;
@@ -194,9 +194,7 @@ impl Reader {
         };
         let spokes = unknown.unless("spokes", spokes, &["spoke-away-*"]);
         let stars = unknown.unless("prefixes", stars::problems(&self.realm).await, &[stars::ID]);
-        let access =
-            unknown.unless("access", old_access::problems(&self.realm).await, &[old_access::ID]);
-        let mut of_features = vec![(Urgency::Data, stars), (Urgency::Data, access)];
+        let mut of_features = vec![(Urgency::Data, stars)];
         for feature in all.iter() {
             let kinds = feature.problem_kinds();
             let problems = feature.problems(now_us()).await;

@@ -6,14 +6,15 @@ use althing_address::PeerPort;
 use althing_context::{ProblemReport, ReportedProblem};
 
 /// Per-machine problems whose text does not identify the machine.
-pub(super) const OF_ONE_MACHINE: [&str; 7] = [
+pub(super) const OF_ONE_MACHINE: [&str; 8] = [
     "address-unreachable",
-    "backup-paused",
     "board",
     "capsules-disk",
     "capsules-full",
     "hub",
+    crate::replaced::PROBLEM,
     PeerPort::PROBLEM,
+    super::tasks::ID,
 ];
 /// Problems tracked only in memory, which take a while to be rediscovered after a restart.
 pub(super) const FOUND_AFTER_START: [&str; 2] = ["capsules-*", "history-*"];

@@ -29,7 +29,7 @@ impl Room {
             free_bytes: Some(capacity.free_bytes).filter(|bytes| *bytes < u64::MAX),
             copies: capacity.copies as u64,
             text: text(&capacity)
-                + &upgrade(facts).map(|step| format!(" {step}")).unwrap_or_default(),
+                + &held_back(facts).map(|step| format!(" {step}")).unwrap_or_default(),
         })
     }
 
@@ -94,7 +94,7 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
         name(facts, capacity.fullest)
     );
     let mut remedy =
-        upgrade(facts).unwrap_or_else(|| step(&capacity, name(facts, capacity.fullest)));
+        held_back(facts).unwrap_or_else(|| step(&capacity, name(facts, capacity.fullest)));
     if facts.capsules.trash_bytes > 0 {
         let trash = words::size(facts.capsules.trash_bytes);
         remedy += &format!(
@@ -104,10 +104,10 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
     Some(Problem::new("capsules-room", title, reason, remedy))
 }
 
-fn upgrade(facts: &Facts) -> Option<String> {
-    let older = name(facts, facts.redundancy.held_back_by()?);
+fn held_back(facts: &Facts) -> Option<String> {
+    let keeper = name(facts, facts.redundancy.held_back_by()?);
     Some(format!(
-        "Only three machines store files until {older} reports its disk: upgrade it, or give it fewer node.labels."
+        "Only three machines store files until {keeper} reports its disk: give it fewer node.labels."
     ))
 }
 

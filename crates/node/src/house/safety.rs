@@ -1,7 +1,7 @@
 //! Problems that leave a working cluster vulnerable to the next failure.
 
 use super::{Facts, MemberFacts, Problem, Quorum, problems::name, votes, words};
-use althing_backup::schedule::{DUTY, SCHEDULE};
+use althing_backup::schedule::DUTY;
 use althing_protocol::UnfitCause;
 use althing_realm::{CLOCK_US_MIN, Elections};
 
@@ -158,8 +158,6 @@ fn schedule(facts: &Facts) -> Option<Problem> {
         "Member {} wrote the backups to {}, and is no longer a member",
         schedule.member, schedule.to
     );
-    let remedy = format!(
-        "Set backup.to on one of the machines. If you want no schedule, run `althing kv del {SCHEDULE}`."
-    );
+    let remedy = "Set backup.to on one of the machines. If you want no schedule, run `althing config unset backup.to`.";
     Some(Problem::new("backup-orphaned", "No machine takes backups", words::said(&reason), remedy))
 }

@@ -3,7 +3,7 @@
 use super::{Observer, follow::Records};
 use althing_capsules::{GET_KEYS, Outside, limits::CHUNK_BYTES_MAX};
 use althing_client::Endpoint;
-use althing_protocol::{Error, Hash, PublicKey, Result, SYS, released, v1};
+use althing_protocol::{Error, Hash, PublicKey, Result, SYS, phrases, v1};
 use futures::{FutureExt, future::BoxFuture};
 use std::time::Duration;
 use tokio::time::timeout;
@@ -78,5 +78,5 @@ async fn results(node: &Endpoint, from: u64) -> Result<Vec<v1::LogRecord>> {
 
 /// Returns whether `error` reports a missing grant for the realm keys. Retrying on another node would not help.
 fn lacks_grant_for_keys(error: &Error) -> bool {
-    released::missing_grant(error).is_some_and(|grant| grant.name == format!("{SYS}/{GET_KEYS}"))
+    phrases::missing_grant(error).is_some_and(|grant| grant.name == format!("{SYS}/{GET_KEYS}"))
 }

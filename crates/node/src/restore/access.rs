@@ -3,16 +3,16 @@
 use crate::visitors;
 use althing_apps::HOOK_RECORDS;
 use althing_capsules::share;
-use althing_context::LastRecovery;
 use althing_machine::{Halt, Images, Machine};
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
 use althing_realm::{GrantTable, View, kv};
 use althing_sandbox::Image;
-use serde::Serialize;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The tokens, links and webhooks that a restored or recovered realm accepts.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RestoredAccess {
     /// The names of the realm's tokens.
     pub people: Vec<String>,
@@ -33,7 +33,6 @@ impl RestoredAccess {
     /// Blocks.
     pub(crate) fn of(view: &View, grants: &GrantTable) -> Result<Self> {
         let now_us = view.applied().timestamp_us;
-        let recovery = LastRecovery::read(view)?;
         let tokens = visitors::named(grants).into_iter();
         let people = tokens.filter(|(_, key)| grants.names(key, now_us)).map(|(name, _)| name);
         // A guest token has a record too, but is listed by its name.
@@ -41,16 +40,9 @@ impl RestoredAccess {
             key.parse::<PublicKey>().is_ok_and(|key| grants.roles(&key).next().is_some())
         };
         let records = kv::below(view, share::RECORDS)?;
-        let links =
-            records.iter().filter(|(key, it)| recovery.follows(it.create) && !is_token(key));
-        let has_webhooks =
-            kv::below(view, HOOK_RECORDS)?.iter().any(|(_, it)| recovery.follows(it.create));
+        let links = records.iter().filter(|(key, _)| !is_token(key));
+        let has_webhooks = !kv::below(view, HOOK_RECORDS)?.is_empty();
         Ok(Self { people: people.collect(), links: links.count() as u64, has_webhooks })
-    }
-
-    /// Whether there are no tokens, links or webhooks.
-    pub fn is_empty(&self) -> bool {
-        self.people.is_empty() && self.links == 0 && !self.has_webhooks
     }
 }
 

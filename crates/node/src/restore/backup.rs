@@ -1,8 +1,10 @@
 //! Restores a backup into a new data directory, or over a node's realm. All functions block.
 
-use super::{Purpose, RESTORING, access::RestoredAccess, remove_leftover, settings, swap};
+use super::{
+    Purpose, RESTORING, WHY, access::RestoredAccess, put_in_place, remove_leftover, settings,
+};
 use crate::callers::LOCAL;
-use crate::data_dir::{self, Lock, NODE_KEY, sync};
+use crate::data_dir::{self, Lock, NODE_KEY, swap, sync};
 use crate::{init::build_machine, is_vacant, make_directory, scratch_dir};
 use althing_backup::{Source, Unpacked, files::SETTINGS};
 use althing_client::Keystore;
@@ -38,6 +40,9 @@ pub fn restore_backup(dir: &Path, source: Source, purpose: Purpose) -> Result<Re
     }
     if purpose == Purpose::DryRun {
         let tried = build(scratch_dir(dir)?.path(), source, purpose)?;
+        if !is_new {
+            swap::rehearse(dir, WHY)?;
+        }
         let notes = if is_new { tried.notes } else { Vec::new() };
         return Ok(RestoredBackup { is_new, notes, ..tried });
     }
@@ -81,6 +86,7 @@ fn build(dir: &Path, mut source: Source, purpose: Purpose) -> Result<RestoredBac
             purpose.check(it)
         })?;
     let access = access_in(&data_dir::realm(dir), &unpacked)?;
+    purpose.close(&data_dir::realm(dir))?;
     Ok(RestoredBackup { unpacked, access, previous: None, is_new: true, notes })
 }
 
@@ -98,7 +104,9 @@ fn write_below(dir: &Path, path: &Path, bytes: &[u8]) -> Result<()> {
 
 fn replace(dir: &Path, source: Source, purpose: Purpose) -> Result<RestoredBackup> {
     // Recreate the realm folder in case it was lost.
-    data_dir::make_private(&data_dir::realm(dir))?;
+    if swap::committed(dir)?.is_none() {
+        data_dir::make_private(&data_dir::realm(dir))?;
+    }
     let _lock = Lock::take(dir)?;
     purpose.check_replacing(dir)?;
     let building = dir.join(RESTORING);
@@ -107,7 +115,8 @@ fn replace(dir: &Path, source: Source, purpose: Purpose) -> Result<RestoredBacku
         .unpack(&building, Some(&data_dir::capsules(dir)), owner(dir)?, |it| purpose.check(it));
     let unpacked = unpacked.inspect_err(|_| drop(remove_leftover(&building)))?;
     let access = access_in(&building, &unpacked)?;
-    let previous = Some(swap(dir, &building, "restore")?);
+    purpose.close(&building)?;
+    let previous = Some(put_in_place(dir, &building)?);
     Ok(RestoredBackup { unpacked, access, previous, is_new: false, notes: Vec::new() })
 }
 

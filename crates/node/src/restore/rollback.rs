@@ -9,8 +9,8 @@ use althing_protocol::{RealmId, Result};
 use althing_realm::{AtRest, Realm, View, kv};
 use std::path::Path;
 
-/// Records whose readers consult [`LastRecovery`]. Tokens and rules alone do not count: earlier releases restore those
-/// with an unchanged state hash, and the first release cannot run a recovered realm.
+/// Records whose readers consult [`LastRecovery`]. Tokens and rules alone do not count: their readers ignore it, so
+/// those are restored with an unchanged state hash.
 const REVOCABLE: [&str; 6] = [
     althing_apps::HOOK_RECORDS,
     althing_capsules::share::RECORDS,

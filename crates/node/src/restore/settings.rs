@@ -2,11 +2,11 @@
 
 use crate::config::{Config, Overrides};
 use crate::data_dir;
-use althing_backup::{files::without, schedule::Paused};
-use althing_protocol::{Error, Result, text_of};
+use althing_backup::files::without;
+use althing_protocol::{Error, Result};
 use std::net::SocketAddr;
 use std::path::Path;
-use toml::{Table, Value};
+use toml::Value;
 
 /// Where the backup's original config is saved if it had to be changed.
 const ORIGINAL: &str = "config/host.of-backup.toml";
@@ -15,9 +15,6 @@ const ORIGINAL: &str = "config/host.of-backup.toml";
 pub(super) fn restore(dir: &Path, original: Vec<u8>) -> Result<Option<String>> {
     let file = data_dir::config_file(dir);
     let defaults = std::fs::read(&file).map_err(data_dir::failed("read", &file))?;
-    if let Some(to) = backup_place(&original) {
-        data_dir::write_private(&dir.join(Paused::FILE), to.as_bytes())?;
-    }
     let fitted = without(original.clone(), is_of_old_machine).and_then(|(fitted, gone)| {
         data_dir::write_private(&file, &fitted)?;
         Config::load(dir, &Overrides::default()).map(|_| gone)
@@ -38,22 +35,15 @@ pub(super) fn restore(dir: &Path, original: Vec<u8>) -> Result<Option<String>> {
     Ok(Some(format!("{note}; {ORIGINAL} in the data directory has all old settings")))
 }
 
-/// Returns the scheduled backup destination in `settings`.
-fn backup_place(settings: &[u8]) -> Option<String> {
-    let table: Table = text_of(ORIGINAL, settings.to_vec()).ok()?.parse().ok()?;
-    let to = table.get("backup")?.get("to")?.as_str()?;
-    (!to.is_empty()).then(|| to.to_owned())
-}
-
 fn is_of_old_machine(section: &str, key: &str, value: &Value) -> bool {
     let text = value.as_str().unwrap_or_default();
     let is_one_address =
         |address: SocketAddr| !address.ip().is_loopback() && !address.ip().is_unspecified();
     match (section, key) {
-        // The old node may still be running, and this node's retention and GC would delete its backups and chunks.
-        ("backup", "to") | ("bucket", _) => true,
-        // This node's heartbeats must not mask failed backups on the old node.
-        ("backup", "heartbeat") => true,
+        // The old node may still be running, and this node's GC would delete its chunks.
+        ("bucket", _) => true,
+        // The secret of a bucket is not among the settings of a backup. The realm's own schedule has it.
+        ("backup", "to") => text.contains("://"),
         (_, "listen") => text.parse().is_ok_and(is_one_address),
         ("node", "address")
         | ("peers", "advertise")

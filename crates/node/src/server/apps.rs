@@ -102,7 +102,7 @@ fn claim_connection(request: &Request, group: &str) -> Result<()> {
 }
 
 impl Tokens for Host {
-    fn visitor_name(&self, caller: &Caller) -> Option<String> {
+    fn visitor_id(&self, caller: &Caller) -> Option<String> {
         // This token cannot be revoked, so every member can go by its grants alone.
         if caller.name == LOCAL {
             return Some(LOCAL.to_owned());

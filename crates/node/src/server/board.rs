@@ -99,7 +99,7 @@ pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>)
                 Ok(PageOutput { path: format!("{PAGES}{}", tickets.give(html)) })
             }
         },
-    );
+    ).works_alone();
     vec![operation.example(json!({"plugin": "dashboard"}))]
 }
 

@@ -6,7 +6,7 @@ use crate::admission::Permit;
 use crate::host::Host;
 use althing_capsules::download;
 use althing_downloads::{Download, Ticket};
-use althing_operations::Context;
+use althing_operations::{Context, GrantCheck};
 use althing_protocol::{Error, Result};
 use axum::body::Body;
 use axum::extract::State;
@@ -100,7 +100,7 @@ pub(super) async fn serve(State(host): State<Arc<Host>>, head: Parts) -> Reply<R
         host.features.downloads.ticket(head.uri.path()).await?
     };
     let answer = |context, place| answer(&host, context, place, &ticket, &head);
-    Ok(host.stream("download.get", ticket.caller(), answer).await?)
+    Ok(host.stream("download.get", ticket.caller(), GrantCheck::BeforeAnswer, answer).await?)
 }
 
 async fn answer(

@@ -47,8 +47,8 @@ pub(super) async fn events(
     let start = start(&headers, from)?;
     let watched = Watched::Events { program, topics };
     let watcher = Watcher::open(&host, caller, watched, start).await?;
-    // A browser fires its own `error` event when a connection breaks, so pages listen for `refused`. Older programs
-    // expect `error`.
+    // A browser fires its own `error` event when a connection breaks, so pages listen for `refused`. The API
+    // promises `error` as well.
     Ok(respond(watcher, |error| (refused("refused", error) + &refused("error", error)).into()))
 }
 

@@ -1,9 +1,14 @@
 //! Implements the `althing-rpc` gRPC service on the `Host` shared with HTTP.
 
+use super::bodies::AnswerShare;
 use crate::feed::{LogFeed, stream_of};
-use crate::host::{Host, head};
+use crate::host::{Host, head, memory_for_envelope};
 use crate::watch::{News, Start, Watched, Watcher, What};
-use althing_operations::{Caller, Freshness, task::spawn};
+use althing_operations::{
+    Caller, Freshness,
+    memory::{Meter, Share},
+    task::spawn,
+};
 use althing_protocol::{Error, Result, v1};
 use althing_rpc::v1::{
     CallReply, CallRequest, EventAt, EventsRequest, KeyChange, LogEntry, LogRequest, SubmitReply,
@@ -11,7 +16,7 @@ use althing_rpc::v1::{
 };
 use althing_rpc::{FROM, INDEX, Node, NodeServer, to_status};
 use axum::Router;
-use futures::stream::{self, FuturesOrdered, Stream, StreamExt, TryStreamExt};
+use futures::stream::{self, BoxStream, FuturesOrdered, Stream, StreamExt, TryStreamExt};
 use serde_json::Value;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -37,17 +42,29 @@ impl Node for Grpc {
     async fn call(&self, request: Request<CallRequest>) -> Answer<CallReply> {
         let (caller, request) = admitted(request)?;
         let run = async {
-            let input: Value = from_json("input_json", &request.input_json)?;
-            let read: Option<Freshness> = from_json("read_json", &request.read_json)?;
-            self.host.call(caller, &request.operation, input, read.unwrap_or_default()).await
+            let CallRequest { operation, input_json, read_json } = request;
+            let _share = self.host.memory_for(&operation, input_json.as_bytes()).await?;
+            let input: Value = from_json("input_json", &input_json)?;
+            drop(input_json);
+            let _share_of_read = self.host.memory_for(&operation, read_json.as_bytes()).await?;
+            let read: Option<Freshness> = from_json("read_json", &read_json)?;
+            let output =
+                self.host.call(caller, &operation, input, read.unwrap_or_default()).await?;
+            let output_json = output.to_string();
+            let share = AnswerShare::of(&operation, output_json.len())?;
+            let mut response = Response::new(CallReply { output_json });
+            if let Some(share) = share {
+                response.extensions_mut().insert(share);
+            }
+            Ok(response)
         };
-        let output = run.await.map_err(|error| to_status(&error))?;
-        Ok(Response::new(CallReply { output_json: output.to_string() }))
+        run.await.map_err(|error| to_status(&error))
     }
 
     async fn submit(&self, request: Request<v1::Envelope>) -> Answer<SubmitReply> {
         let (caller, envelope) = admitted(request)?;
-        let reply = answer(&self.host, &caller, envelope).await;
+        let share = memory_for_envelope(envelope.body.len()).await;
+        let reply = answer(&self.host, &caller, envelope, share).await;
         match reply.failure {
             Some(failure) => Err(to_status(&Error::from(&failure))),
             None => Ok(Response::new(reply)),
@@ -60,7 +77,9 @@ impl Node for Grpc {
         &self,
         request: Request<Streaming<v1::Envelope>>,
     ) -> Answer<Self::SubmitStreamStream> {
+        let meter = request.extensions().get::<Meter>().cloned().unwrap_or_default();
         let (caller, incoming) = admitted(request)?;
+        let incoming = incoming.inspect(move |_| meter.reset()).boxed();
         let permit = self.host.admission.streams.take().map_err(|error| to_status(&error))?;
         let window = self.host.settings.limits.stream_window;
         let (replies, outgoing) = mpsc::channel(window);
@@ -168,10 +187,19 @@ fn from_json<T: serde::de::DeserializeOwned>(field: &str, text: &str) -> Result<
 }
 
 /// Submits one envelope. A rejection is returned in the reply.
-async fn answer(host: &Host, caller: &Caller, envelope: v1::Envelope) -> SubmitReply {
+async fn answer(
+    host: &Host,
+    caller: &Caller,
+    envelope: v1::Envelope,
+    share: Result<Share>,
+) -> SubmitReply {
     let head = head(&envelope);
     let (session, sequence) = head.as_ref().map_or((0, 0), |head| (head.session, head.sequence));
-    let reply = match host.accept_envelope(caller, envelope, head.as_ref()).await {
+    let accepted = async {
+        let _share = share?;
+        host.accept_envelope(caller, envelope, head.as_ref()).await
+    };
+    let reply = match accepted.await {
         Ok(outcomes) => SubmitReply { outcomes, ..Default::default() },
         Err(error) => refused(&error),
     };
@@ -186,14 +214,19 @@ async fn answer(host: &Host, caller: &Caller, envelope: v1::Envelope) -> SubmitR
 async fn submit_all(
     host: Arc<Host>,
     caller: Caller,
-    incoming: Streaming<v1::Envelope>,
+    incoming: BoxStream<'static, Result<v1::Envelope, Status>>,
     replies: mpsc::Sender<Result<SubmitReply, Status>>,
 ) {
     let arrivals = stream::unfold(incoming, |mut incoming| {
         let replies = replies.clone();
         async move {
             let place = replies.reserve_owned().await.ok()?;
-            Some(((place, incoming.next().await?), incoming))
+            // Waiting here keeps a small envelope from overtaking a large one.
+            let arrived = match incoming.next().await? {
+                Ok(envelope) => Ok((memory_for_envelope(envelope.body.len()).await, envelope)),
+                Err(status) => Err(status),
+            };
+            Some(((place, arrived), incoming))
         }
     });
     let stopping = host.stopping.clone();
@@ -205,12 +238,12 @@ async fn submit_all(
                 let _: mpsc::Sender<_> = mpsc::OwnedPermit::send(place, Ok(reply));
             }
             arrived = arrivals.next(), if !arrivals.is_done() => match arrived {
-                Some((place, Ok(envelope))) => {
+                Some((place, Ok((share, envelope)))) => {
                     let host = Arc::clone(&host);
                     let caller = caller.clone();
                     under_way.push_back(async move {
                         let reply = match host.knows(&caller) {
-                            true => answer(&host, &caller, envelope).await,
+                            true => answer(&host, &caller, envelope, share).await,
                             false => refused(&crate::callers::revoked(&caller.name)),
                         };
                         (place, reply)

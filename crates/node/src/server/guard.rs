@@ -49,7 +49,7 @@ pub(super) async fn watch(
             .into_response();
     };
     if let Some(destination) = Destination::of(&host, &request, &way) {
-        if let Err(error) = host.catching_up.check().await {
+        if let Err(error) = host.check_serves(None).await {
             return Refusal::from(error).into_response();
         }
         return destination.serve(host, way, request).boxed().await;
@@ -65,7 +65,7 @@ pub(super) async fn watch(
     let member = cross_origin::member(request.headers(), &directory, &way);
     let admission = match admit(&host, &directory, &request, &way, member.is_some()) {
         Ok(Admission::Enters(Some(caller))) => {
-            let checked = host.catching_up.check_for(&caller).await;
+            let checked = host.check_serves(Some(&caller)).await;
             checked.map(|()| Admission::Enters(Some(caller))).map_err(Refusal::from)
         }
         other => other,
@@ -101,6 +101,7 @@ fn admit(
     // Skip the host check: a push contains no secret, and its signature is bound to the realm.
     if path == althing_spokes::PUSH {
         push::hub(host)?;
+        host.features.closure.check_is_open()?;
         check_origin(request.headers(), &host.reach, way)?;
         return Ok(Admission::Enters(None));
     }
@@ -117,6 +118,7 @@ fn admit(
         return Ok(Admission::Answered(permission));
     }
     if webdav::is_for_drive(path) {
+        host.features.closure.check_is_open()?;
         return Ok(Admission::Enters(None));
     }
     if path == "/"

@@ -2,30 +2,30 @@
 
 use super::{
     admitted::Admitted,
+    bodies::{self, AnswerShare},
     refusal::{Refusal, Reply},
 };
 use super::{board, capsules, downloads, events, identity, lending, live, log, mcp, openapi};
 use super::{own_pages, page, push, sign_in, source, watch, webdav};
-use crate::host::{Host, head};
+use crate::host::{Host, head, memory_for_envelope};
 use crate::metrics;
 use althing_operations::{Descriptors, Freshness, text::decode_base64};
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
 use althing_realm::blocking;
 use althing_realm_api::show_outcome;
-use axum::body::{Body, Bytes, to_bytes};
+use axum::body::Body;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, Query, Request, State};
-use axum::http::{HeaderMap, HeaderName, StatusCode, Uri, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
-use axum::{Json, Router};
+use axum::{Extension, Json, Router};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
-use std::time::Duration;
 
 const METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 pub(super) const LAST_EVENT_ID: &str = "last-event-id";
@@ -35,15 +35,18 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
     let resumable = Router::new()
         .route("/v1/events", get(events::events))
         .route("/v1/watch", get(watch::watch))
-        .route_layer(from_fn_with_state(host, add_index_header));
+        .route_layer(from_fn_with_state(Arc::clone(&host), add_index_header));
+    let calls = Router::new()
+        .route("/v1/call", post(call))
+        .route("/v1/call/{operation}", post(call_operation))
+        .route_layer(from_fn_with_state(host, bodies::send_in_pieces));
     Router::new()
         .route("/", get(page::file))
         .route(page::WORKER, get(page::file))
         .route(page::MANIFEST, get(page::file))
         .route("/assets/{*file}", get(page::file))
         .route("/pages/{*file}", get(own_pages::file))
-        .route("/v1/call", post(call))
-        .route("/v1/call/{operation}", post(call_operation))
+        .merge(calls)
         .route("/v1/submit", post(submit))
         .route("/v1/operations", get(operations))
         .route("/v1/openapi.json", get(openapi::openapi))
@@ -63,7 +66,6 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route(identity::AUTHORITY, get(identity::authority))
         .route(sign_in::REDEEM, post(sign_in::redeem))
         .route(sign_in::CODE, post(sign_in::code))
-        .route(sign_in::SPARE, post(sign_in::spare))
         .route(althing_spokes::PUSH, get(push::greet).post(push::push))
         .route("/v1/capsules/{*path}", any(capsules::serve))
         .route("/v1/genesis", get(source::genesis))
@@ -94,10 +96,27 @@ pub(super) struct CallRequest {
     read: Freshness,
 }
 
-async fn call(Admitted { host, caller }: Admitted, body: Body) -> Reply<Json<Value>> {
-    let request: CallRequest = from_json("body", &read_body(&host, body).await?)?;
-    let output = host.call(caller, &request.operation, request.input, request.read).await?;
-    Ok(Json(Value::from_iter([("output", output)])))
+/// The part of a [`CallRequest`] that is read before its input is built.
+#[derive(Deserialize)]
+struct Named {
+    operation: String,
+}
+
+async fn call(Admitted { host, caller }: Admitted, body: Body) -> Reply<Response> {
+    let body = bodies::read(&host, body).await?;
+    let named: Named = serde_json::from_slice(&body).map_err(|error| malformed("body", &error))?;
+    let _share = host.memory_for(&named.operation, &body).await?;
+    let CallRequest { operation, input, read } = from_json("body", &body)?;
+    drop(body);
+    let output = host.call(caller, &operation, input, read).await?;
+    answer(&operation, &Value::from_iter([("output", output)]))
+}
+
+fn answer(operation: &str, output: &Value) -> Reply<Response> {
+    let json = serde_json::to_vec(output).map_err(|error| Error::internal(error.to_string()))?;
+    let share = AnswerShare::of(operation, json.len())?.map(Extension);
+    let kind = HeaderValue::from_static("application/json");
+    Ok((share, [(header::CONTENT_TYPE, kind)], Body::from(json)).into_response())
 }
 
 #[derive(Deserialize)]
@@ -113,7 +132,7 @@ async fn call_operation(
     operation: Result<Path<String>, PathRejection>,
     uri: Uri,
     body: Body,
-) -> Reply<Json<Value>> {
+) -> Reply<Response> {
     let Path(operation) = operation.map_err(|error| {
         Error::invalid(format!(
             "path {}: {error}; end it with the name of an operation",
@@ -122,9 +141,11 @@ async fn call_operation(
     })?;
     let CallParameters { read } = parameters(&uri)?;
     let read = read.as_deref().map_or(Ok(Freshness::default()), str::parse)?;
-    let body = read_body(&host, body).await?;
+    let body = bodies::read(&host, body).await?;
+    let _share = host.memory_for(&operation, &body).await?;
     let input = if body.is_empty() { Map::new() } else { from_json("body", &body)? };
-    Ok(Json(host.call(caller, &operation, input.into(), read).await?))
+    drop(body);
+    answer(&operation, &host.call(caller, &operation, input.into(), read).await?)
 }
 
 /// Instructions signed by their author.
@@ -141,14 +162,17 @@ async fn submit(
     headers: HeaderMap,
     body: Body,
 ) -> Reply<Json<Value>> {
-    let body = read_body(&host, body).await?;
+    let body = bodies::read(&host, body).await?;
+    let _share = memory_for_envelope(body.len()).await?;
     let says_so = headers
         .get(header::CONTENT_TYPE)
         .is_some_and(|kind| kind.as_bytes().starts_with(b"application/json"));
     // A protobuf envelope starts with a field tag, which is never `{`.
     let is_json = says_so || body.trim_ascii_start().starts_with(b"{");
     let bytes = if is_json {
-        let request: SubmitRequest = from_json("body", &body)?;
+        // Without `from_json`, which would build whatever else the body has.
+        let request: SubmitRequest =
+            serde_json::from_slice(&body).map_err(|error| malformed("body", &error))?;
         decode_base64("envelope_base64", &request.envelope_base64)?
     } else {
         body.to_vec()
@@ -206,32 +230,15 @@ async fn no_such_path(uri: Uri) -> Refusal {
     .into()
 }
 
-/// Reads a body within the size limit and the timeout.
-pub(super) async fn read_body(host: &Host, body: Body) -> Reply<Bytes> {
-    read_body_within(host, body, althing_rpc::REQUEST_BYTES_MAX).await
-}
-
-pub(super) async fn read_body_within(host: &Host, body: Body, limit: usize) -> Reply<Bytes> {
-    let patience_ms = host.settings.http.body_timeout_ms;
-    let read = tokio::time::timeout(Duration::from_millis(patience_ms), to_bytes(body, limit));
-    match read.await {
-        Ok(Ok(bytes)) => Ok(bytes),
-        Ok(Err(_)) => Err(Refusal::with_status(
-            Error::invalid(format!("body: cut off, or over the limit of {limit} bytes; send less")),
-            StatusCode::PAYLOAD_TOO_LARGE,
-        )),
-        Err(_) => Err(Refusal::with_status(
-            Error::invalid(format!("body: did not arrive within {patience_ms} ms; send it faster")),
-            StatusCode::REQUEST_TIMEOUT,
-        )),
-    }
-}
-
 pub(super) fn from_json<T: DeserializeOwned>(field: &str, text: &[u8]) -> Result<T> {
-    let refused = |error: serde_json::Error| Error::invalid(format!("{field}: {error}"));
+    let refused = |error| malformed(field, &error);
     // The first pass reports invalid JSON. The second rejects ambiguous input.
     serde_json::from_slice::<IgnoredAny>(text).map_err(refused)?;
     serde_json::from_value(json::read(field, text)?).map_err(refused)
+}
+
+fn malformed(field: &str, error: &serde_json::Error) -> Error {
+    Error::invalid(format!("{field}: {error}"))
 }
 
 pub(super) fn parameters<T: DeserializeOwned>(uri: &Uri) -> Result<T> {

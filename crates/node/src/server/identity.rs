@@ -23,7 +23,7 @@ pub(super) const IDENTITY: &str = "/v1/identity";
 pub(super) const CERTIFICATE: &str = "/v1/certificate";
 /// Route for the CA certificate that covers all members.
 pub(super) const AUTHORITY: &str = "/v1/authority";
-/// Maximum members listed, because released CLI versions read at most 4 KiB of the response.
+/// Maximum members listed, because clients limit the size of the response.
 const MEMBERS_MAX: usize = 12;
 
 /// The certificate of a request's connection. None if it is not encrypted.

@@ -7,7 +7,6 @@ use super::source;
 use crate::feed::{LogFeed, stream_of};
 use crate::records::RecordFeed;
 use althing_protocol::{Error, Result};
-use althing_realm_api::show_entry;
 use althing_rpc::v1::LogRequest;
 use axum::body::{Body, Bytes};
 use axum::http::{Uri, header};
@@ -60,7 +59,7 @@ pub(super) async fn log(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<
 }
 
 async fn next_line(feed: &mut LogFeed) -> Result<Option<Value>> {
-    let entry = feed.next().await?.as_ref().map(show_entry).transpose()?;
+    let entry = feed.next_shown().await?;
     let shown = entry.map(serde_json::to_value).transpose();
     shown.map_err(|error| Error::internal(format!("showing an entry: {error}")))
 }

@@ -5,10 +5,12 @@ mod app_connections;
 mod apple_profile;
 mod apps;
 pub(crate) mod board;
+mod bodies;
 mod capsules;
 mod connection;
 mod cross_origin;
 mod downloads;
+mod etag;
 mod events;
 mod grpc;
 mod guard;
@@ -124,7 +126,9 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
 
 fn router(host: &Arc<Host>) -> Router {
     let http = http::routes(Arc::clone(host)).with_state(Arc::clone(host));
-    let grpc = grpc::routes(grpc::Grpc { host: Arc::clone(host) });
+    let grpc = grpc::routes(grpc::Grpc { host: Arc::clone(host) })
+        .route_layer(from_fn_with_state(Arc::clone(host), bodies::send_in_pieces))
+        .route_layer(from_fn_with_state(Arc::clone(host), bodies::meter_messages));
     // The guard runs before every route, including unknown paths.
     http.merge(grpc).layer(from_fn_with_state(Arc::clone(host), guard::watch))
 }

@@ -3,7 +3,7 @@
 //! The files contain no secrets or realm data. The dashboard fetches its data like any other client, using the token
 //! stored in the browser.
 
-use super::refusal::Reply;
+use super::{etag::is_cached, refusal::Reply};
 use crate::host::Host;
 use althing_address::Member;
 use althing_protocol::Error;
@@ -88,7 +88,7 @@ impl File {
             (header::ETAG, tag.as_str()),
             (header::CONTENT_SECURITY_POLICY, policy),
         ];
-        if values(asked, header::IF_NONE_MATCH).any(|known| known == tag || known == "*") {
+        if is_cached(asked, &tag) {
             return (StatusCode::NOT_MODIFIED, HEADERS, own, ()).into_response();
         }
         let gzip = self.gzip.filter(|_| takes_gzip(asked));

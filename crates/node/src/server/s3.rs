@@ -4,7 +4,7 @@ use super::lingering::Lingering;
 use super::proxy;
 use crate::host::Host;
 use crate::reach::ConnectionInfo;
-use althing_operations::Caller;
+use althing_operations::{Caller, GrantCheck};
 use althing_protocol::{Error, Result};
 use althing_s3::{Gate, Hosts, IsName, Service, Work};
 use axum::body::{Body, HttpBody};
@@ -58,8 +58,9 @@ impl Gate for Host {
         self: Arc<Self>,
         name: &'a str,
         caller: Caller,
+        check: GrantCheck,
         work: Work<'a>,
     ) -> BoxFuture<'a, Result<()>> {
-        Box::pin(async move { self.stream(name, caller, work).await })
+        Box::pin(async move { self.stream(name, caller, check, work).await })
     }
 }

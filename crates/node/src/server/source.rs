@@ -39,10 +39,8 @@ struct HeadParameters {
 /// Returns the chain hashes after an entry, signed by this node.
 pub(super) async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<Json<Value>> {
     let asked: HeadParameters = parameters(&uri)?;
-    host.allow_log(&caller)?;
     let read = asked.read.map_or(Ok(Freshness::Local), |read| read.parse())?;
     host.realm.view(read).await?;
-    // The wait may have brought a revocation.
     host.allow_log(&caller)?;
     let head = match asked.at {
         None => host.realm.head(),

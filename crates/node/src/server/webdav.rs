@@ -4,11 +4,12 @@
 use super::{guard, lingering::Lingering, proxy};
 use crate::host::Host;
 use crate::reach::ConnectionInfo;
+use althing_operations::GrantCheck;
 use althing_protocol::{Error, Kind, Result};
 use althing_webdav::{Admitted, ROOT, metric_name, refuse, split_url};
 use axum::Extension;
 use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header, request::Parts};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header, request::Parts};
 use axum::response::{IntoResponse, Response};
 use futures::FutureExt;
 use std::net::{IpAddr, SocketAddr};
@@ -75,13 +76,22 @@ async fn answer(
         return Ok((StatusCode::BAD_GATEWAY, message).into_response());
     }
     let name = metric_name(&head.method);
+    let check = grant_check(&head.method);
     let free_bytes = free_bytes(Arc::clone(&host)).boxed();
     let service = &host.features.webdav;
     let caller = login.caller.clone();
     let work = move |context, permit| {
         service.answer(login, context, Admitted { head, body, permit, free_bytes })
     };
-    host.stream(&name, caller, work).await
+    host.stream(&name, caller, check, work).await
+}
+
+fn grant_check(method: &Method) -> GrantCheck {
+    match method.as_str() {
+        "GET" | "HEAD" | "OPTIONS" | "PROPFIND" => GrantCheck::BeforeAnswer,
+        "PUT" => GrantCheck::Once,
+        _ => GrantCheck::AfterCatchingUp,
+    }
 }
 
 async fn free_bytes(host: Arc<Host>) -> Option<u64> {

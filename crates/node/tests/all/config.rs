@@ -20,6 +20,7 @@ async fn until_status(test: &TestNode, fits: impl Fn(&Value) -> bool) {
 async fn backup_schedule_is_set_changed_and_removed_without_a_restart() {
     let test = TestNode::start().await;
     let disk = tempfile::tempdir().unwrap();
+    test.output(SET, json!({"key": "backup.unencrypted", "value": "true"})).await;
     for folder in ["first", "second"] {
         let to = disk.path().join(folder).to_str().unwrap().to_owned();
         let set = test.output(SET, json!({"key": "backup.to", "value": to})).await;

@@ -16,6 +16,7 @@ mod http;
 mod live;
 mod openapi;
 mod page;
-pub mod released;
+mod people;
 mod sign_in;
+mod version;
 mod watch;

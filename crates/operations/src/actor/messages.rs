@@ -18,6 +18,7 @@ pub(super) fn actions() -> Vec<Operation> {
             |input: MessageInput| input.plan(actor::send),
             waiting,
         )
+        .json_within(althing_protocol::limits::ACTOR_MESSAGE_BYTES_MAX)
         .example(example()),
         Operation::action(
             api::ACTOR_REQUEST,
@@ -26,6 +27,7 @@ pub(super) fn actions() -> Vec<Operation> {
             |input: MessageInput| input.plan(actor::request),
             reply,
         )
+        .json_within(althing_protocol::limits::ACTOR_MESSAGE_BYTES_MAX)
         .example(example()),
         Operation::action(
             api::ACTOR_RETRY,

@@ -95,9 +95,9 @@ fn settings() -> [Operation; 3] {
         .example(json!({"limit": {"gpu": 1}})),
         Operation::action(
             api::JOBS_SCHEDULE,
-            "Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs.",
+            "Creates a schedule, or changes the given fields. The caller also needs the grants to dispatch its jobs.",
             GrantTemplate::new(SYS, jobs::SCHEDULE).at("name"),
-            |input: ScheduleInput| Ok(vec![jobs::schedule(&input.schedule()?)]),
+            |input: ScheduleInput| Ok(vec![input.instruction()?]),
             |outcomes| Ok(ShownSchedule::from(only_output::<v1::JobScheduled>(outcomes)?.1)),
         )
         .example(json!({"name": "nightly", "cron": "30 2 * * *", "type": "backup"})),

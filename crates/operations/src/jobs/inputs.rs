@@ -1,6 +1,7 @@
 //! The inputs of `jobs.*`.
 
 use super::JobState;
+use crate::edit::Edit;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -139,12 +140,20 @@ pub enum Overlap {
     Allow,
 }
 
-/// A schedule.
+/// A new schedule, or a change of a stored one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct ScheduleInput {
-    /// The schedule's name. Replaces any schedule with the same name.
+    /// The schedule's name.
     pub name: String,
+    /// Its settings. A new schedule needs `cron` and `type`.
+    #[serde(flatten)]
+    pub edit: Edit<JobSchedule>,
+}
+
+/// When a schedule fires, and what it runs.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct JobSchedule {
     /// Minute, hour, day, month and weekday, like `30 2 * * *`.
     pub cron: String,
     /// The time zone as a POSIX TZ string, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`.

@@ -14,6 +14,7 @@ pub use inputs::*;
 pub use job::*;
 pub use queue::*;
 pub use requirements::{requirement, requirement_text};
+pub use work::omitted_fields;
 
 /// Name of the operation that workers long-poll for jobs.
 pub const POLL: &str = crate::api::JOBS_POLL.name();

@@ -210,6 +210,9 @@ pub struct ShownSchedule {
     /// The job to run each time the schedule fires.
     #[serde(flatten)]
     pub work: JobWork,
+    /// Identifies these settings, for the `revision` of a change.
+    #[serde(default)]
+    pub revision: String,
     /// The key whose grants are checked each time the schedule fires.
     pub author: String,
     /// The next firing, if there is one, in microseconds since the Unix epoch.
@@ -235,6 +238,7 @@ impl From<v1::JobScheduled> for ShownSchedule {
     fn from(row: v1::JobScheduled) -> Self {
         let schedule = row.schedule.unwrap_or_default();
         Self {
+            revision: schedule.revision(),
             missed: schedule.missed().into(),
             overlap: schedule.overlap().into(),
             name: schedule.name,

@@ -3,6 +3,7 @@ use crate::Registry;
 use althing_protocol::{Kind, Result, jobs, v1};
 use proptest::{prelude::*, test_runner::RngSeed};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 fn plan(action: &str, input: Value) -> Result<Vec<v1::Instruction>> {
     Registry::new(actions()).unwrap().resolve(&format!("action:jobs.{action}.v1"))?.plan(input)
@@ -35,6 +36,29 @@ fn an_invalid_field_is_named_in_the_error() {
     assert!(plan("configure", json!({"pause": ["memory>=8"]})).is_err());
     let no_rule = json!({"name": "n", "cron": "@daily", "type": "x", "zone_name": "Asia/Tokyo"});
     assert!(plan("schedule", no_rule).unwrap_err().message.contains("POSIX"));
+}
+
+#[test]
+fn a_change_of_a_schedule_keeps_every_field_that_it_omits() {
+    let omitted = |input: Value| {
+        let planned = plan("schedule", input).unwrap().remove(0);
+        let change: v1::JobScheduleChange = althing_protocol::decode("", &planned.args).unwrap();
+        omitted_fields(&change.keep).map(str::to_owned).collect::<BTreeSet<_>>()
+    };
+    let schema = crate::input_schema::<JobSchedule>();
+    let mut all: BTreeSet<_> =
+        schema.as_value()["properties"].as_object().unwrap().keys().cloned().collect();
+    // A schedule refuses the first, and the second goes with the zone.
+    all.retain(|field| field != "deadline_at_us" && field != "zone_name");
+    assert_eq!(omitted(json!({"name": "n"})), all);
+    all.retain(|field| field != "cron" && field != "folder");
+    assert_eq!(omitted(json!({"name": "n", "cron": "@daily", "folder": null})), all);
+
+    let afresh =
+        json!({"name": "n", "cron": "@daily", "type": "x", "replace": true, "revision": ""});
+    assert_eq!(omitted(afresh), BTreeSet::new());
+    let incomplete = json!({"name": "n", "type": "x", "replace": true});
+    assert!(plan("schedule", incomplete).unwrap_err().message.contains("missing field `cron`"));
 }
 
 #[test]

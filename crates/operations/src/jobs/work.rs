@@ -1,12 +1,40 @@
 //! Converts between JSON job requests and log messages. Limits are enforced by the state machine.
 
-use super::{DispatchInput, JobWork, ScheduleInput, job::filled, requirement, requirement_text};
-use althing_protocol::{Error, Result, v1};
+use super::{
+    DispatchInput, JobSchedule, JobWork, ScheduleInput, job::filled, requirement, requirement_text,
+};
+use althing_protocol::{Error, Result, jobs, v1};
 use serde_json::Value;
 use v1::{job_moment::Moment, job_schedule};
 
 /// The years 2001 to 2286. A current time in seconds, milliseconds or nanoseconds falls outside this range.
 const TIMES_US: std::ops::Range<u64> = 1_000_000_000_000_000..10_000_000_000_000_000;
+
+/// Each field of a stored schedule, in alphabetical order, with the field of the input that sets it.
+const SCHEDULE_FIELDS: [(&str, &str); 15] = [
+    ("arguments", "arguments"),
+    ("attempts", "attempts"),
+    ("backoff_us", "backoff_us"),
+    ("cron", "cron"),
+    ("deadline", "deadline_in_us"),
+    ("folder", "folder"),
+    ("inputs", "inputs"),
+    ("job_type", "type"),
+    ("missed", "missed"),
+    ("overlap", "overlap"),
+    ("places", "places"),
+    ("priority", "priority"),
+    ("requires", "requires"),
+    ("zone", "zone"),
+    // A name goes with its rule.
+    ("zone_name", "zone"),
+];
+
+/// The fields that an input omits if its change of a schedule has `keep`.
+pub fn omitted_fields(keep: &[String]) -> impl Iterator<Item = &'static str> {
+    let kept = SCHEDULE_FIELDS.iter().filter(|(stored, _)| keep.iter().any(|it| it == stored));
+    kept.map(|(_, input)| *input)
+}
 
 impl DispatchInput {
     /// Builds the arguments for `sys/jobs.request`.
@@ -25,7 +53,42 @@ impl DispatchInput {
 }
 
 impl ScheduleInput {
-    pub(super) fn schedule(self) -> Result<v1::JobSchedule> {
+    /// Builds the instruction. The state machine supplies the omitted fields, so no other change can come between.
+    pub(super) fn instruction(self) -> Result<v1::Instruction> {
+        let Self { name, edit } = self;
+        let blank = (!edit.replace).then(JobSchedule::default);
+        let settings = edit.patch.over(format_args!("schedule {name}"), blank.as_ref())?;
+        let schedule = settings.named(name)?;
+        if edit.replace && edit.revision.is_none() {
+            return Ok(jobs::schedule(&schedule));
+        }
+        let is_named = |field| {
+            edit.replace
+                || edit.patch.names(field)
+                || (field == "zone" && edit.patch.names("zone_name"))
+        };
+        let omitted = SCHEDULE_FIELDS.iter().filter(|(_, input)| !is_named(input));
+        let keep = omitted.map(|(stored, _)| (*stored).to_owned()).collect();
+        let revision = edit.revision;
+        Ok(jobs::reschedule(&v1::JobScheduleChange { schedule: Some(schedule), keep, revision }))
+    }
+}
+
+impl From<v1::JobSchedule> for JobSchedule {
+    fn from(schedule: v1::JobSchedule) -> Self {
+        Self {
+            missed: schedule.missed().into(),
+            overlap: schedule.overlap().into(),
+            cron: schedule.cron,
+            zone: Some(schedule.zone),
+            zone_name: filled(schedule.zone_name),
+            work: schedule.spec.unwrap_or_default().into(),
+        }
+    }
+}
+
+impl JobSchedule {
+    fn named(self, name: String) -> Result<v1::JobSchedule> {
         if self.zone.is_none() && self.zone_name.as_ref().is_some_and(|name| name != "UTC") {
             return Err(Error::invalid(
                 "zone_name: the realm cannot look up time zones by name; give the POSIX rule in zone too",
@@ -37,8 +100,13 @@ impl ScheduleInput {
                  a dead letter; give deadline_in_us",
             ));
         }
+        if self.work.deadline_in_us == Some(0) {
+            return Err(Error::invalid(
+                "deadline: is 0, so every job would be a dead letter; to have none, set the schedule afresh",
+            ));
+        }
         Ok(v1::JobSchedule {
-            name: self.name,
+            name,
             cron: self.cron,
             zone: self.zone.unwrap_or_else(|| "UTC0".into()),
             zone_name: self.zone_name.unwrap_or_default(),

@@ -6,8 +6,7 @@ use althing_protocol::{
     v1::{Grant, Instruction},
 };
 
-/// Pseudo-method of `sys` that marks a role as defined by the owner. It allows nothing. Older releases respect it too,
-/// because they give no preset to a role that has any grant.
+/// Pseudo-method of `sys` that marks a role as defined by the owner. It allows nothing.
 pub const OWN_ROLE: &str = "own_role";
 
 pub(super) fn is_mark(grant: &Grant) -> bool {
@@ -16,7 +15,6 @@ pub(super) fn is_mark(grant: &Grant) -> bool {
 
 /// Grants that accompany a change to a role.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Addition {
     /// The instructions that add the grants.
     pub instructions: Vec<Instruction>,

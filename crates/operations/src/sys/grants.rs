@@ -1,7 +1,7 @@
 //! Grants and roles.
 
 use super::{done, only_output};
-use crate::{GrantTemplate, Operation, api, text};
+use crate::{Among, Effect, GrantTemplate, Operation, Paths, api, text};
 use althing_protocol::{Result, SYS, sys, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,11 @@ pub(super) fn actions() -> Vec<Operation> {
                 Ok(AddOutput { id: granted.id, index })
             },
         )
+        .paths(
+            Paths::of(&["prefix"])
+                .among(|input| (input["program"] == SYS).then_some(Among::Present)),
+        )
+        .effect(Effect::AddsGrant)
         .example(json!({
             "subject": format!("key:{key}"), "program": SYS, "method": "put",
             "prefix": "/processed_photos", "exclusive": true,
@@ -31,6 +36,7 @@ pub(super) fn actions() -> Vec<Operation> {
             |input: RevokeInput| Ok(vec![sys::revoke(input.id)]),
             done,
         )
+        .effect(Effect::RevokesGrant)
         .example(json!({"id": 7})),
         Operation::action(
             api::ROLE_ADD,
@@ -39,6 +45,7 @@ pub(super) fn actions() -> Vec<Operation> {
             |input: RoleInput| Ok(vec![sys::role_add(&member(input)?)]),
             done,
         )
+        .effect(Effect::GivesRole)
         .example(json!({"role": "photographer", "key": key})),
         Operation::action(
             api::ROLE_REMOVE,

@@ -51,6 +51,16 @@ pub struct Instruction {
     pub args_base64: String,
 }
 
+impl From<&v1::Instruction> for Instruction {
+    fn from(instruction: &v1::Instruction) -> Self {
+        Self {
+            program: instruction.program_id.clone(),
+            method: instruction.method.clone(),
+            args_base64: text::encode_base64(&instruction.args),
+        }
+    }
+}
+
 /// The outcomes of submitted instructions.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SubmitOutput {

@@ -1,7 +1,7 @@
 //! Inviting, changing and removing members. Joining uses a separate request, not these operations.
 
 use super::done;
-use crate::{GrantTemplate, Operation, api, descriptor::plain_enum, text};
+use crate::{Effect, GrantTemplate, Operation, api, descriptor::plain_enum, text};
 use althing_protocol::{Result, SYS, sys, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ pub(super) fn actions() -> Vec<Operation> {
             GrantTemplate::new(SYS, "member_invite"),
             |input: InviteInput| Ok(vec![sys::member_invite(&invite(input)?)]),
             done,
-        )
+        ).admits_machine()
         .example(json!({"invite": key, "role": "voter", "expires_us": 4_102_444_800_000_000_u64})),
         Operation::action(
             api::MEMBER_UNINVITE,
@@ -28,6 +28,7 @@ pub(super) fn actions() -> Vec<Operation> {
             },
             done,
         )
+        .effect(Effect::WithdrawsInvitation)
         .example(json!({"invite": key})),
         Operation::action(
             api::MEMBER_SET,
@@ -39,15 +40,20 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"id": 2, "role": "learner", "priority": 50, "given": {"rack": "2"}})),
         Operation::action(
-            api::MEMBER_REMOVAL,
-            "Removes a member permanently, once the others have its files. Repeat it while the cause is `handing-over`.",
+            api::MEMBER_REMOVE,
+            "Removes a member permanently, once the others have its files, and ends its grants. Repeat it while the cause is `handing-over`.",
             GrantTemplate::new(SYS, "member_remove"),
-            |RemovalInput { id, lose_files }| {
+            |RemoveInput { id, lose_files, keep_grants }| {
+                let kept = keep_grants.then(|| sys::put(settled_key(id), "kept"));
                 let consent = lose_files.then(|| sys::member_lose_files(id));
-                Ok(consent.into_iter().chain([sys::member_remove(id)]).collect())
+                Ok(kept.into_iter().chain(consent).chain([sys::member_remove(id)]).collect())
             },
-            |outcomes| done(&outcomes[outcomes.len().saturating_sub(1)..]),
+            |outcomes| {
+                let index = done(&outcomes[outcomes.len().saturating_sub(1)..])?.index;
+                Ok(MemberRemoved { index, note: None })
+            },
         )
+        .effect(Effect::RemovesMember)
         .example(json!({"id": 2})),
     ]
 }
@@ -59,6 +65,7 @@ pub struct InviteInput {
     /// Public key generated for this invitation, in hexadecimal. The secret key appears only in the join token.
     pub invite: String,
     /// The machine's role in the realm.
+    #[serde(default)]
     pub role: Role,
     /// When the invitation expires, in microseconds since the Unix epoch.
     pub expires_us: u64,
@@ -89,47 +96,51 @@ pub struct SetInput {
     pub given: Option<BTreeMap<String, String>>,
 }
 
-/// Identifies a member.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RemoveInput {
-    /// The member id, as listed by query:member.list.v1.
-    pub id: u64,
-}
-
 /// The member to remove.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "RemoveInput")]
-#[non_exhaustive]
-pub struct RemovalInput {
+pub struct RemoveInput {
     /// The member id, as listed by query:member.list.v1.
     pub id: u64,
     /// Remove the member immediately, even if it may have the only good copy of some files. Also requires
     /// sys/member_set.
     #[serde(default)]
     pub lose_files: bool,
+    /// Let the machine's keys keep their grants. Only for an owner.
+    #[serde(default)]
+    pub keep_grants: bool,
 }
 
-impl RemovalInput {
-    /// Creates a request to remove member `id` without losing files.
-    pub fn new(id: u64) -> Self {
-        Self { id, lose_files: false }
-    }
+/// A removal.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MemberRemoved {
+    /// Index of the log entry.
+    pub index: u64,
+    /// What the caller has taken over from the machine, and what became of its grants, one fact in each line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
 }
 
 /// The role of a member.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(transform = plain_enum)]
 pub enum Role {
     /// The member votes.
     Voter,
+    /// The member follows the log, and gets a vote once that makes three voters, unless it is often off.
+    #[default]
+    Standby,
     /// The member only follows the log.
     Learner,
 }
 
-same_variants!(Role => v1::MemberRole: Voter, Learner);
+same_variants!(Role => v1::MemberRole: Voter, Standby, Learner);
+
+/// The key that says that the grants of the removed `member` have ended, or are to be kept.
+pub fn settled_key(member: u64) -> String {
+    format!("/.althing/removed/{member}")
+}
 
 fn invite(input: InviteInput) -> Result<v1::MemberInvite> {
     let invite = text::public_key("invite", &input.invite)?.0.to_vec();

@@ -23,6 +23,9 @@ struct FakeAuthority {
     outcomes: Vec<v1::Outcome>,
     /// Whether the grant ends as soon as the operation runs.
     is_revoked_meanwhile: bool,
+    /// Whether the token has ended, which the node learns when it catches up.
+    has_token_ended: bool,
+    is_local: bool,
 }
 
 impl Authority for FakeAuthority {
@@ -33,6 +36,15 @@ impl Authority for FakeAuthority {
         }
         let is_granted = self.granted.is_some() && self.granted == *self.reached.lock().unwrap();
         self.refusal.clone().filter(|_| !is_granted).map_or(Ok(()), Err)
+    }
+
+    fn check_caller(&self, _: &Caller) -> Result<()> {
+        let is_known = self.has_token_ended && self.reached.lock().unwrap().is_some();
+        if is_known { Err(Error::denied("token ended")) } else { Ok(()) }
+    }
+
+    fn is_local(&self, _: &Caller) -> bool {
+        self.is_local
     }
 
     fn reach(&self, read: Freshness) -> BoxFuture<'_, Result<()>> {
@@ -103,7 +115,7 @@ fn read(
     read: Freshness,
 ) -> Result<Value> {
     let registry = Registry::new(vec![operation]).unwrap();
-    let caller = Caller { key: PublicKey::default(), name: "test".into() };
+    let caller = Caller::new(PublicKey::default(), "test");
     let authority: Arc<dyn Authority> = Arc::<FakeAuthority>::clone(door);
     let context = Context { caller, read, authority };
     block_on(registry.dispatch(context, name, input))
@@ -208,6 +220,42 @@ fn local_action_requires_its_grant() {
     assert!(!action.descriptor().replicated);
     let answer = run(&door, action, "action:blob.put.v1", json!({"key": "/a"}));
     assert_eq!(answer.err(), refusal);
+}
+
+const ACT: &str = "action:node.act.v1";
+
+fn act() -> Operation {
+    let run = |_, input: Input| async move { Ok(Output { length: input.key.len() }) };
+    Operation::local_action(ACT, "Acts.", grant(), need, run)
+}
+
+#[test]
+fn a_local_action_first_learns_of_revocations_unless_it_works_alone_or_for_local() {
+    let door = |is_local| {
+        Arc::new(FakeAuthority { has_token_ended: true, is_local, ..FakeAuthority::default() })
+    };
+    let input = || json!({"key": "/a"});
+    assert_eq!(run(&door(false), act(), ACT, input()), Err(Error::denied("token ended")));
+    assert_eq!(run(&door(false), act().works_alone(), ACT, input()), Ok(json!({"length": 2})));
+    assert_eq!(run(&door(true), act(), ACT, input()), Ok(json!({"length": 2})));
+}
+
+#[test]
+fn no_grant_opens_an_operation_that_is_only_for_local() {
+    let answer = |is_local| {
+        let door = Arc::new(FakeAuthority { is_local, ..FakeAuthority::default() });
+        run(&door, act().only_for_local("go there"), ACT, json!({"key": "/a"}))
+    };
+    let refusal = format!("{ACT}: only the caller local may do this; go there");
+    assert_eq!(answer(false), Err(Error::denied(refusal)));
+    assert_eq!(answer(true), Ok(json!({"length": 2})));
+}
+
+#[test]
+fn a_declared_path_must_be_a_field_of_the_input() {
+    assert!(Registry::new(vec![act().paths(&["key"])]).is_ok());
+    let error = Registry::new(vec![act().paths(&["key", "to.path"])]).unwrap_err();
+    assert_eq!(error, RegistryError::UnknownPath(ACT.into(), "to"));
 }
 
 #[test]

@@ -515,6 +515,55 @@ pub struct RoleMember {
     #[prost(bytes = "vec", tag = "2")]
     pub key: ::prost::alloc::vec::Vec<u8>,
 }
+/// Argument of people.add_device, from semantics 4: lets `key` sign for `person`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DeviceAdd {
+    #[prost(bytes = "vec", tag = "1")]
+    pub key: ::prost::alloc::vec::Vec<u8>,
+    #[prost(bytes = "vec", tag = "2")]
+    pub person: ::prost::alloc::vec::Vec<u8>,
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// If there are any, the device has only those of its person's rights that one of these covers.
+    #[prost(message, repeated, tag = "4")]
+    pub limits: ::prost::alloc::vec::Vec<Grant>,
+    /// Unless 0, the device is a code: until this time, it can add one device, and do nothing else.
+    #[prost(uint64, tag = "5")]
+    pub code_ends_us: u64,
+    /// The signature of `key` over `person`, so that nobody claims another's key.
+    #[prost(bytes = "vec", tag = "6")]
+    pub proof: ::prost::alloc::vec::Vec<u8>,
+}
+/// Argument of people.sign_out.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeviceKey {
+    #[prost(bytes = "vec", tag = "1")]
+    pub key: ::prost::alloc::vec::Vec<u8>,
+}
+/// A key that signs for a person, or has done so.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Device {
+    #[prost(bytes = "vec", tag = "1")]
+    pub key: ::prost::alloc::vec::Vec<u8>,
+    #[prost(bytes = "vec", tag = "2")]
+    pub person: ::prost::alloc::vec::Vec<u8>,
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(message, repeated, tag = "4")]
+    pub limits: ::prost::alloc::vec::Vec<Grant>,
+    #[prost(uint64, tag = "5")]
+    pub code_ends_us: u64,
+    /// The entry that added it, and its time.
+    #[prost(uint64, tag = "6")]
+    pub added: u64,
+    #[prost(uint64, tag = "7")]
+    pub added_us: u64,
+    #[prost(bool, tag = "8")]
+    pub is_signed_out: bool,
+    /// The key that signed that entry. A code works only while this key could make it again.
+    #[prost(bytes = "vec", tag = "9")]
+    pub added_by: ::prost::alloc::vec::Vec<u8>,
+}
 /// An image becomes the next version of a program once it is activated. Who stages the first one owns
 /// the program.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1584,6 +1633,8 @@ pub enum MemberRole {
     Voter = 1,
     /// Follows, without a vote.
     Learner = 2,
+    /// Follows, and becomes a voter once that makes three or more. Since semantics 4.
+    Standby = 3,
 }
 impl MemberRole {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1595,6 +1646,7 @@ impl MemberRole {
             Self::Unspecified => "MEMBER_ROLE_UNSPECIFIED",
             Self::Voter => "VOTER",
             Self::Learner => "LEARNER",
+            Self::Standby => "STANDBY",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1603,6 +1655,7 @@ impl MemberRole {
             "MEMBER_ROLE_UNSPECIFIED" => Some(Self::Unspecified),
             "VOTER" => Some(Self::Voter),
             "LEARNER" => Some(Self::Learner),
+            "STANDBY" => Some(Self::Standby),
             _ => None,
         }
     }
@@ -2103,6 +2156,18 @@ pub mod job_schedule {
             }
         }
     }
+}
+/// Argument of reschedule, from semantics 4; the output is `JobScheduled`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct JobScheduleChange {
+    #[prost(message, optional, tag = "1")]
+    pub schedule: ::core::option::Option<JobSchedule>,
+    /// The fields of `schedule` and of its `spec` that keep their stored values, like `cron` or `job_type`.
+    #[prost(string, repeated, tag = "2")]
+    pub keep: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The revision that the stored schedule must have. Empty if there must be none.
+    #[prost(string, optional, tag = "3")]
+    pub revision: ::core::option::Option<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct JobScheduled {

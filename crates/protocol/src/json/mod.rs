@@ -4,9 +4,12 @@
 
 mod numbers;
 mod read;
+mod shape;
 #[cfg(test)]
 mod tokens;
 mod write;
+
+pub use shape::Shape;
 
 use crate::{Error, Result, limits::JSON_DEPTH_MAX};
 use numbers::Integers;

@@ -113,12 +113,12 @@ impl House {
     /// Stores `bytes` as a capsule at `path`.
     #[track_caller]
     pub fn put(&self, path: &str, bytes: impl AsRef<[u8]>) {
-        let ran = self.user.run_with(&["capsule", "put", "-", path], bytes.as_ref());
+        let ran = self.user.run_with(&["file", "put", "-", path], bytes.as_ref());
         assert_eq!(ran.code, 0, "{ran:?}");
     }
 
     pub fn paths(&self, folder: &str) -> Vec<String> {
-        let page = self.json(&format!("capsule list -r {folder}"));
+        let page = self.json(&format!("file list -r {folder}"));
         let capsules = page["capsules"].as_array().unwrap().iter();
         capsules.map(|capsule| capsule["path"].as_str().unwrap().to_owned()).collect()
     }

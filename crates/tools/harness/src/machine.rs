@@ -22,7 +22,7 @@ use std::{
 use tempfile::TempDir;
 
 pub const HTTP_PORT: u16 = 3000;
-const PEERS_PORT: u16 = 3001;
+pub(crate) const PEERS_PORT: u16 = 3001;
 /// Number of node log lines printed when a test fails.
 const LOG_LINES: usize = 40;
 
@@ -341,7 +341,7 @@ pub fn launched(launcher: &[String], command: Command) -> Command {
 }
 
 /// A unique address for each machine in this process. Other processes use different middle octets.
-fn free_address() -> Ipv4Addr {
+pub fn free_address() -> Ipv4Addr {
     static NEXT: AtomicU8 = AtomicU8::new(1);
     let [.., high, low] = std::process::id().to_be_bytes();
     let last = NEXT.fetch_add(1, Ordering::Relaxed);

@@ -68,7 +68,7 @@ impl Network {
             let space = self.space(place);
             let launcher = ["ip", "netns", "exec", &space].map(str::to_owned);
             let machine = Machine::new(&[]).elsewhere(launcher.into(), address(place));
-            forward_into(&space, (machine.address, HTTP_PORT).into());
+            self.forward_into(place, (machine.address, HTTP_PORT).into());
             machine
         });
         machines.collect()
@@ -99,6 +99,35 @@ impl Network {
                 move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network)).unwrap();
                 work();
             });
+        });
+    }
+
+    /// Runs `serve` on a thread in the namespace of a machine, for the life of this process.
+    pub(crate) fn serve_in(&self, place: usize, serve: impl AsyncFnOnce() + Send + 'static) {
+        let space = File::open(format!("/run/netns/{}", self.space(place))).unwrap();
+        thread::spawn(move || {
+            move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network)).unwrap();
+            // Single-threaded, so that outgoing connections use this thread's namespace.
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+            runtime.unwrap().block_on(serve());
+        });
+    }
+
+    /// Forwards connections to `at` into the namespace of a machine.
+    fn forward_into(&self, place: usize, at: SocketAddr) {
+        // A listener stays in the namespace where it was made.
+        let listener = TcpListener::bind(at).unwrap();
+        listener.set_nonblocking(true).unwrap();
+        self.serve_in(place, async move || {
+            let listener = tokio::net::TcpListener::from_std(listener).unwrap();
+            loop {
+                let (mut client, _) = listener.accept().await.unwrap();
+                tokio::spawn(async move {
+                    // If the node is down, connecting fails and the client's connection is closed.
+                    let mut node = TcpStream::connect(at).await?;
+                    copy_bidirectional(&mut client, &mut node).await
+                });
+            }
         });
     }
 
@@ -151,28 +180,4 @@ fn ip(args: &str) -> Result<(), String> {
         true => Ok(()),
         false => Err(format!("ip {args}: {}", String::from_utf8_lossy(&ran.stderr).trim())),
     }
-}
-
-/// Forwards connections to `at` into a namespace, for the life of this process.
-fn forward_into(space: &str, at: SocketAddr) {
-    let space = File::open(format!("/run/netns/{space}")).unwrap();
-    // A listener stays in the namespace where it was made.
-    let listener = TcpListener::bind(at).unwrap();
-    listener.set_nonblocking(true).unwrap();
-    thread::spawn(move || {
-        move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network)).unwrap();
-        // Single-threaded, so that outgoing connections use this thread's namespace.
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(async {
-            let listener = tokio::net::TcpListener::from_std(listener).unwrap();
-            loop {
-                let (mut client, _) = listener.accept().await.unwrap();
-                tokio::spawn(async move {
-                    // If the node is down, connecting fails and the client's connection is closed.
-                    let mut node = TcpStream::connect(at).await?;
-                    copy_bidirectional(&mut client, &mut node).await
-                });
-            }
-        });
-    });
 }

@@ -1,40 +1,27 @@
-//! Helpers for switching a realm to semantics version 2.
+//! Helpers for the switch to the newest semantics.
 
 use crate::{Cluster, Machine};
-use althing_testing::until;
+use althing_protocol::SEMANTICS;
+use althing_testing::{until, until_some};
 use serde_json::Value;
 use std::path::PathBuf;
 
 impl Machine {
     /// The snapshot that the leader saves before it proposes the switch.
     pub fn snapshot_before_switch(&self) -> PathBuf {
-        self.data().join("realm/snapshots/before-semantics-2.snapshot")
+        self.data().join(format!("realm/snapshots/before-semantics-{SEMANTICS}.snapshot"))
     }
 
-    /// Runs `althing semantics ARGS`, which must fail with this `kind` and these `words`.
-    #[track_caller]
-    pub fn refuses_switch(&self, args: &[&str], kind: &str, words: &str) {
-        let (_, found, message) = self.user.fails(&[&["semantics"], args].concat());
-        assert!(found == kind && message.contains(words), "{args:?}: {found}: {message}");
-    }
-
-    /// Waits until the dry run of the switch fails with `words`. The switch must then fail too.
-    pub async fn comes_to_refuse_switch(&self, words: &str) {
-        let dry_run = || self.user.run(&["semantics", "2", "--dry-run"]);
-        until(words, async || dry_run().err.contains(words)).await;
-        self.refuses_switch(&["2"], "conflict", words);
-    }
-
-    /// Waits until all members required for the switch have reported to the leader.
-    pub async fn until_ready_to_switch(&self, flags: &[&str]) {
-        let dry_run = [&["semantics", "2", "--dry-run"], flags].concat();
-        until("the realm can switch", async || self.user.run(&dry_run).code == 0).await;
-    }
-
-    /// Waits until the realm is ready, then switches. Returns the command's output.
-    pub async fn switch(&self, flags: &[&str]) -> Value {
-        self.until_ready_to_switch(flags).await;
-        self.user.json(&[&["semantics", "2"], flags].concat())
+    /// Waits until `althing status` reports an unfinished upgrade with `words`, and returns that problem.
+    pub async fn until_upgrade_waits(&self, words: &str) -> Value {
+        until_some(words, async || {
+            let ran = self.user.run(&["ops", "call", "query:house.show.v1", "--json"]);
+            let house: Value = serde_json::from_str(&ran.out).ok()?;
+            let problem =
+                house["needs"].as_array()?.iter().find(|it| it["id"] == "upgrade-unfinished")?;
+            problem.to_string().contains(words).then(|| problem.clone())
+        })
+        .await
     }
 }
 
@@ -48,5 +35,13 @@ impl Cluster {
         }
         assert!(numbers.iter().all(|number| *number == numbers[0]), "{numbers:?}");
         numbers[0]
+    }
+
+    /// Waits until each running machine has the newest semantics.
+    pub async fn until_switched(&mut self) {
+        for machine in self.machines.iter_mut().filter(|machine| machine.runs()) {
+            until("the switch", async || machine.number("semantics").await == u64::from(SEMANTICS))
+                .await;
+        }
     }
 }

@@ -60,16 +60,13 @@ impl User {
         if let Some(folder) = &self.cache {
             command.env("ALTHING_CACHE", folder);
         }
-        // A released binary refuses these settings.
-        if !self.yields && self.binary == present_binary() {
+        if !self.yields {
             command
                 .env("ALTHING_NODE_BACKGROUND_NICENESS", "0")
                 .env("ALTHING_AI_OCR_NICENESS", "0");
         }
         // Tests must not announce mDNS names on the host's network.
-        if self.binary == present_binary() {
-            command.env("ALTHING_HTTP_ANNOUNCE", "false");
-        }
+        command.env("ALTHING_HTTP_ANNOUNCE", "false");
         command
             .args(args)
             .env("HOME", self.home.path())
@@ -196,9 +193,10 @@ impl User {
     }
 }
 
-/// Returns the binary under test, which Cargo puts one directory above the test binaries.
+/// Returns the binary under test, which Cargo puts into the profile's folder, above the test binaries.
 pub fn present_binary() -> PathBuf {
-    env::current_exe().unwrap().ancestors().nth(2).unwrap().join("althing")
+    let test = env::current_exe().unwrap();
+    test.ancestors().find(|dir| dir.join(".cargo-lock").exists()).unwrap().join("althing")
 }
 
 /// The programs that `cargo xtask test` has installed, such as Go.

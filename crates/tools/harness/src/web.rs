@@ -130,8 +130,13 @@ impl WebClient {
 impl Exchange {
     /// An empty chunk ends the body.
     pub fn write_chunk(&mut self, bytes: &[u8]) {
+        self.try_write_chunk(bytes).unwrap();
+    }
+
+    /// Fails if the server has refused the request and hung up.
+    pub fn try_write_chunk(&mut self, bytes: &[u8]) -> io::Result<()> {
         let size = format!("{:x}\r\n", bytes.len());
-        self.0.get_mut().write_all(&[size.as_bytes(), bytes, b"\r\n"].concat()).unwrap();
+        self.0.get_mut().write_all(&[size.as_bytes(), bytes, b"\r\n"].concat())
     }
 
     /// Reads the response without its body.

@@ -7,13 +7,11 @@ use althing_protocol::limits;
 use futures::{Stream, StreamExt as _, stream};
 use serde::Serialize;
 use std::{
-    fs::Metadata,
     io,
-    os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
 };
 use tokio::sync::mpsc;
-use walkdir::{DirEntry, IntoIter, WalkDir};
+use walkdir::{DirEntry, IntoIter, Metadata, WalkDir, os::unix::MetadataExt as _};
 
 /// The suffix of a mount point's value. This field is not sent to tagger.
 const MOUNT: &[u8] = br#","mount":true}"#;
@@ -199,7 +197,7 @@ fn record(key: String, path: String, entry: &DirEntry, metadata: &Metadata) -> R
     };
     // Serialising a struct of strings and numbers cannot fail.
     let mut value = serde_json::to_vec(&file).unwrap_or_default();
-    let above = || entry.path().parent()?.metadata().ok();
+    let above = || walkdir::metadata(entry.path().parent()?).ok();
     if kind == FileKind::Directory && above().is_some_and(|above| above.dev() != metadata.dev()) {
         value.pop();
         value.extend(MOUNT);

@@ -1,16 +1,12 @@
 //! Installs build tools, either as system packages or into a dedicated directory.
 
-use crate::{
-    command::{run, works},
-    rust::Toolchain,
-};
+use crate::command::{run, works};
 use althing_protocol::{Error, Result, file_error};
 use etcetera::BaseStrategy as _;
 use std::{
     env, fs,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
-    sync::OnceLock,
+    process::Command,
 };
 
 /// Environment variable that overrides the tools directory.
@@ -22,14 +18,13 @@ pub struct Tools {
     /// Whether lock files must not change.
     pub(crate) is_locked: bool,
     notify: Box<dyn Fn(&str) + Send + Sync>,
-    toolchain: OnceLock<Toolchain>,
 }
 
 impl Tools {
     /// Uses `dir` as the tools directory, creating it on first install. `notify` is called with a message before each
     /// slow step.
     pub fn at(dir: PathBuf, notify: impl Fn(&str) + Send + Sync + 'static) -> Self {
-        Self { dir, is_locked: false, notify: Box::new(notify), toolchain: OnceLock::new() }
+        Self { dir, is_locked: false, notify: Box::new(notify) }
     }
 
     /// The user's tools: in `$ALTHING_TOOLS`, else in `preferred`, else in the user's cache directory.
@@ -67,15 +62,6 @@ impl Tools {
         (self.notify)(text);
     }
 
-    /// The Rust toolchain for wasm32, cached after the first search.
-    pub(crate) fn toolchain(&self) -> Result<&Toolchain> {
-        if let Some(toolchain) = self.toolchain.get() {
-            return Ok(toolchain);
-        }
-        let found = Toolchain::find(self)?;
-        Ok(self.toolchain.get_or_init(|| found))
-    }
-
     /// The tool directory `name`. Runs `install` unless the directory is marked as complete. A file lock serialises
     /// concurrent installations.
     pub(crate) fn provide(
@@ -106,18 +92,8 @@ impl Tools {
     }
 }
 
-/// Returns whether all of these Debian packages are installed.
-pub(crate) fn debian_has(packages: &[&str]) -> bool {
-    packages.iter().all(|package| {
-        let mut query = Command::new("dpkg-query");
-        query.args(["--show", "--showformat", "${db:Status-Status}", package]);
-        let output = query.stderr(Stdio::null()).output();
-        output.is_ok_and(|output| output.stdout == b"installed")
-    })
-}
-
 /// Installs Debian packages, which needs `apt-get` and root. `advice` tells the user how to install them by hand.
-pub(crate) fn debian_install(tools: &Tools, packages: &[&str], advice: &str) -> Result<()> {
+fn debian_install(tools: &Tools, packages: &[&str], advice: &str) -> Result<()> {
     if !works(Command::new("apt-get").arg("--version")) || !is_root() {
         return Err(Error::unavailable(advice));
     }
@@ -160,10 +136,12 @@ pub(crate) fn venv(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathB
     Ok(dir.join("bin"))
 }
 
-/// Installs Node.js and npm if they are missing.
-pub(crate) fn provide_npm(tools: &Tools) -> Result<()> {
-    let advice = "install Node.js 20 or newer with npm (on Debian: `apt-get install nodejs npm`)";
-    require(tools, &["npm"], &["nodejs", "npm"], advice)
+/// Refuses to go on without npm.
+pub(crate) fn check_npm() -> Result<()> {
+    if works(Command::new("npm").arg("--version")) {
+        return Ok(());
+    }
+    Err(Error::unavailable("npm is missing; install Node.js 26 or newer with npm"))
 }
 
 /// Installs the Debian packages `debs` if any program in `bins` is missing.
@@ -176,7 +154,7 @@ pub(crate) fn require(tools: &Tools, bins: &[&str], debs: &[&str], advice: &str)
 /// `node_modules`.
 pub(crate) fn npm(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathBuf> {
     let dir = tools.provide(name, |dir| {
-        provide_npm(tools)?;
+        check_npm()?;
         tools.notify(&format!("installing {} with npm", packages.join(", ")));
         fs::create_dir_all(dir).map_err(|e| file_error(dir, &e))?;
         let manifest = dir.join("package.json");

@@ -5,11 +5,11 @@ use crate::{
     Project, Tools,
     command::run,
     description, inputs,
-    install::{npm, provide_npm},
+    install::{check_npm, npm},
     project::write_if_changed,
     world::{self, folder},
 };
-use althing_protocol::{Error, Result, file_error, if_exists};
+use althing_protocol::{Error, Result, file_error, if_exists, text_of};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::{
@@ -42,9 +42,7 @@ impl Packages {
         let Some(bytes) = if_exists(fs::read(&file)).map_err(|e| file_error(&file, &e))? else {
             return Ok(Self::default());
         };
-        // npm accepts the byte order mark that some editors write.
-        let json = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
-        serde_json::from_slice(json)
+        serde_json::from_str(&text_of(&file.display().to_string(), &bytes)?)
             .map_err(|e| Error::invalid(format!("{}: {e}; correct the file", file.display())))
     }
 
@@ -85,7 +83,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
 
 /// The command that runs the unit tests of `project`, natively.
 pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
-    provide_npm(tools)?;
+    check_npm()?;
     if !Packages::read(project.dir())?.for_tests().all(|name| is_installed(project.dir(), name)) {
         install(project, tools)?;
     }
@@ -100,7 +98,7 @@ fn is_installed(dir: &Path, name: &str) -> bool {
 }
 
 fn install(project: &Project, tools: &Tools) -> Result<()> {
-    provide_npm(tools)?;
+    check_npm()?;
     tools.notify(&format!("installing the dependencies in package.json of {}", project.name()));
     let mut npm = Command::new("npm");
     npm.args(["install", "--no-audit", "--no-fund", "--loglevel=error"]);

@@ -1,15 +1,13 @@
 //! `althing.toml`: the name, version and limits of a package.
 
-use althing_protocol::{Error, ProgramId, Result, file_error, parser_words, text_of, v1};
+use althing_protocol::{Error, ProgramId, Result, read_within, text_of, v1};
 use serde::{Deserialize, de::DeserializeOwned};
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 /// The file name of a project's manifest.
 pub(crate) const FILE: &str = "althing.toml";
 
+const FILE_BYTES_MAX: usize = 1 << 20;
 /// Extension-only manifest keys, at the top level and in `limits`.
 const EXTENSION_KEYS: [&str; 9] = [
     "events",
@@ -156,13 +154,13 @@ pub fn read_manifest<T: DeserializeOwned>(path: &Path) -> Result<T> {
 }
 
 fn read_with<T>(path: &Path, parse: impl FnOnce(&str) -> Result<T>) -> Result<T> {
-    let bytes = fs::read(path).map_err(|e| file_error(path, &e))?;
+    let bytes = read_within(path, FILE_BYTES_MAX)?;
     let name = format!("manifest {}", path.display());
-    parse(&text_of(&name, bytes)?).map_err(|e| Error::invalid(format!("{name}: {}", e.message)))
+    parse(&text_of(&name, &bytes)?).map_err(|e| Error::invalid(format!("{name}: {}", e.message)))
 }
 
 fn from_toml<T: DeserializeOwned>(text: &str) -> Result<T> {
-    toml::from_str(text).map_err(|e| Error::invalid(parser_words(text, e)))
+    toml::from_str(text).map_err(|e| Error::invalid(e.to_string()))
 }
 
 fn extension_key(manifest: &toml::Table) -> Option<&'static str> {
@@ -176,6 +174,7 @@ fn extension_key(manifest: &toml::Table) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
 
     #[test]
     fn omitted_keys_use_defaults() {
@@ -208,6 +207,14 @@ mod tests {
             let manifest = ManifestFile::parse(&format!("name = \"x\"\n{line}")).unwrap();
             assert!(manifest.check_is_for_program().unwrap_err().message.contains(key));
         }
+    }
+
+    #[test]
+    fn a_huge_manifest_is_refused_unread() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        file.as_file().set_len(100 << 30).unwrap();
+        let refused = read_manifest::<toml::Table>(file.path()).unwrap_err();
+        assert!(refused.message.contains("larger than the limit"), "{refused}");
     }
 
     #[test]

@@ -243,7 +243,7 @@ impl Project {
     /// `invalid` if a test fails, `unavailable` if a tool is missing.
     pub fn test_unit(&self, tools: &Tools, out: &Path) -> Result<()> {
         let mut tests = match self.language {
-            Language::Rust => rust::tests(self, tools, out)?,
+            Language::Rust => rust::tests(self, tools, out),
             Language::Python => python::tests(self, tools)?,
             Language::Js => js::tests(self, tools)?,
         };

@@ -14,7 +14,7 @@ pub(crate) const FILE: &str = "plugin.py";
 pub(crate) fn build(project: &Project, tools: &Tools, out: &Path) -> Result<PathBuf> {
     let source = project.dir().join(FILE);
     let bytes = fs::read(&source).map_err(|e| file_error(&source, &e))?;
-    let text = text_of(&source.display().to_string(), bytes)?;
+    let text = text_of(&source.display().to_string(), &bytes)?;
 
     // Run the check outside the project, whose modules could shadow Python's own.
     let apart = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;

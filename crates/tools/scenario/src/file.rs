@@ -1,7 +1,7 @@
 //! Parses contract scenarios from `tests/*.toml`.
 
 use super::compare::Extent;
-use althing_protocol::{Error, Result, parser_words, read_text};
+use althing_protocol::{Error, Result, read_text};
 use serde::Deserialize;
 use serde_json::Value;
 use std::{
@@ -109,8 +109,7 @@ impl Scenario {
     }
 
     fn parse(path: &Path, text: &str) -> Result<Self> {
-        let written: Written =
-            toml::from_str(text).map_err(|e| Error::invalid(parser_words(text, e)))?;
+        let written: Written = toml::from_str(text).map_err(|e| Error::invalid(e.to_string()))?;
         let mut names = BTreeSet::from([OPERATOR]);
         for name in &written.signers {
             let valid = !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric());

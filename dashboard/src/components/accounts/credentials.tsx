@@ -1,10 +1,14 @@
 import { KeyRound } from "lucide-preact";
-import { type Credential, KINDS } from "../../accounts.ts";
+import { useState } from "preact/hooks";
+import { useAccess } from "../../access.ts";
+import { type Credential, isTyped, KINDS } from "../../accounts.ts";
 import { useAnswer } from "../../answer.ts";
 import { plain } from "../../words.ts";
 import { Command } from "../command.tsx";
 import { Empty } from "../empty.tsx";
+import { Revocable } from "../people/revocable.tsx";
 import { Problem } from "../problem.tsx";
+import { ChangeCredential } from "./changes.tsx";
 import { CredentialForm, Opener } from "./forms.tsx";
 import { Heading } from "./heading.tsx";
 
@@ -35,8 +39,36 @@ function NoCredentials() {
 
 function Item({ credential }: { credential: Credential }) {
   const { name, kind, state, user, receivers, reason, command } = credential;
+  const [isChanging, setChanging] = useState(false);
+  const access = useAccess();
+  const key = `/.althing/credentials/${name}`;
+  const mailboxes = useAnswer("query:mail.accounts.v1").value?.accounts ?? [];
+  const users = mailboxes.filter((it) => it.is_followed && it.credential === name);
   return (
-    <li>
+    <Revocable
+      words={["Remove…", "Remove it"]}
+      isAllowed={access.may("delete", key)}
+      revoke={(send) => send("action:credentials.delete.v1", { name })}
+      warning={
+        <p>
+          Whatever logs in with it stops working
+          {users.length > 0 &&
+            `, such as the mailbox ${plain(users.map((it) => it.name).join(", "))}`}
+          .
+        </p>
+      }
+      buttons={
+        isTyped(kind) &&
+        access.may("put", key) && (
+          <button type="button" aria-expanded={isChanging} onClick={() => setChanging(true)}>
+            Change…
+          </button>
+        )
+      }
+      below={
+        isChanging && <ChangeCredential credential={credential} close={() => setChanging(false)} />
+      }
+    >
       <Heading name={name} state={state ?? undefined} />
       <small>
         {KINDS[kind]}
@@ -45,6 +77,6 @@ function Item({ credential }: { credential: Credential }) {
       </small>
       {reason != null && <p class="problem">{plain(reason)}</p>}
       {command != null && <Command>{plain(command)}</Command>}
-    </li>
+    </Revocable>
   );
 }

@@ -1,12 +1,17 @@
 import { useState } from "preact/hooks";
+import { useAccess } from "../../access.ts";
+import { SECRETS } from "../../accounts.ts";
 import { nameOf } from "../../alarms.ts";
 import { useAnswer } from "../../answer.ts";
 import type { Input } from "../../operations.ts";
 import { useSender } from "../../send.ts";
+import { plain } from "../../words.ts";
 import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
+import { Buttons, Field, imapAddress, read } from "./fields.tsx";
 
 const STORE = "action:credentials.store.v1";
+const RECEIPTS = "/receipts/";
 
 interface Props {
   close: () => void;
@@ -35,17 +40,23 @@ export function MailboxForm({ close }: Props) {
   const [stored, setStored] = useState<string | null>(null);
   const account = nameOf({ name });
   const hasCredential = useHasCredential(account) && account !== stored;
+  const { privateFolders } = useAccess();
+  const [folder, setFolder] = useState("");
+  const [place, setPlace] = useState(RECEIPTS);
+  const isExposed = folder.trim().toLowerCase() === "inbox" && place === RECEIPTS;
   const isWaiting = sending.state === "waiting";
   const isTaken = !isWaiting && (hasCredential || !!mailboxes?.some((it) => it.name === account));
   const submit = async (event: SubmitEvent) => {
     const typed = read(event);
-    const server = typed("server").trim();
-    const address = server.includes("://") ? server : `imaps://${server}`;
+    const address = imapAddress(typed("server"));
     const login = { user: typed("user").trim(), secret: typed("secret") };
-    if (!(await send(STORE, { name: account, receivers: [address], ...login }))) return;
+    const credential = { name: account, receivers: [address], replace: account === stored };
+    if (!(await send(STORE, { ...credential, ...login }))) return;
     setStored(account);
-    const source = { address, credential: account };
-    if (await send("action:mail.connect.v1", { account, source })) close();
+    const folders = [folder.trim()].filter((name) => name !== "");
+    const path = `${place}mail/${account}`;
+    const source = { address, credential: account, folders, path, shared: typed("shared") !== "" };
+    if (await send("action:mail.connect.v1", { account, source, revision: "" })) close();
   };
   return (
     <form class="card" aria-label="New mailbox" onSubmit={submit}>
@@ -53,10 +64,34 @@ export function MailboxForm({ close }: Props) {
       <Field name="server" label="IMAP server" example="imap.example.com" />
       <Field name="user" label="User" />
       <Field name="secret" label="Password" />
-      <small>
-        Emails in the inbox are copied to /receipts/mail, and the mailbox itself is not changed.
-        Many providers require an app password here.
-      </small>
+      <small>Many providers require an app password here.</small>
+      <label class="field">
+        <span>Folder to copy</span>
+        <input
+          value={folder}
+          placeholder="Receipts"
+          autocomplete="off"
+          onInput={(event) => setFolder(event.currentTarget.value)}
+        />
+        <small>Leave it empty to see the server's folders. The mailbox is not changed.</small>
+      </label>
+      <label class="field">
+        <span>Copy it to</span>
+        <select value={place} onChange={(event) => setPlace(event.currentTarget.value)}>
+          <option value={RECEIPTS}>Receipts, which the household can read</option>
+          {privateFolders.map((path) => (
+            <option key={path} value={path}>
+              The private folder {plain(path)}
+            </option>
+          ))}
+        </select>
+      </label>
+      {isExposed && (
+        <label class="check">
+          <input type="checkbox" name="shared" required />
+          Others may read every email in this inbox
+        </label>
+      )}
       <div aria-live="polite">
         <Failure sending={sending} />
       </div>
@@ -64,8 +99,6 @@ export function MailboxForm({ close }: Props) {
     </form>
   );
 }
-
-const SECRETS = { password: "Password", key: "API key", webhook: "Webhook address" };
 
 export function CredentialForm({ close }: Props) {
   const { sending, send } = useSender();
@@ -75,10 +108,14 @@ export function CredentialForm({ close }: Props) {
   const isTaken = useHasCredential(nameOf({ name })) && !isWaiting;
   const submit = async (event: SubmitEvent) => {
     const typed = read(event);
-    const input: Input<typeof STORE> = { name: nameOf({ name }), secret: typed("secret") };
+    const input: Input<typeof STORE> = {
+      name: nameOf({ name }),
+      secret: typed("secret"),
+      revision: "",
+    };
     if (kind !== "webhook") input.receivers = [typed("receiver").trim()];
     if (kind === "password") input.user = typed("user").trim();
-    if (kind === "key") input.api_key = true;
+    if (kind === "api-key") input.api_key = true;
     if (await send(STORE, input)) close();
   };
   return (
@@ -110,17 +147,9 @@ export function CredentialForm({ close }: Props) {
   );
 }
 
-/** The node would replace a credential of the same name. */
 function useHasCredential(name: string): boolean {
   const { value } = useAnswer("query:credentials.list.v1");
   return value?.credentials.some((credential) => credential.name === name) ?? false;
-}
-
-/** Intercepts the submission of a form, and returns a getter for its fields. */
-function read(event: SubmitEvent): (name: string) => string {
-  event.preventDefault();
-  const fields = new FormData(event.currentTarget as HTMLFormElement);
-  return (name) => String(fields.get(name) ?? "");
 }
 
 function Name(props: { name: string; set: (name: string) => void; isTaken: boolean }) {
@@ -142,31 +171,5 @@ function Name(props: { name: string; set: (name: string) => void; isTaken: boole
         </p>
       )}
     </>
-  );
-}
-
-function Field({ name, label, example }: { name: string; label: string; example?: string }) {
-  const kind =
-    name === "secret"
-      ? ({ type: "password", autocomplete: "new-password" } as const)
-      : ({ type: "text", autocomplete: "off", autocapitalize: "off" } as const);
-  return (
-    <label class="field">
-      <span>{label}</span>
-      <input name={name} placeholder={example} required {...kind} />
-    </label>
-  );
-}
-
-function Buttons({ label, isOff, close }: Props & { label: string; isOff: boolean }) {
-  return (
-    <div class="buttons">
-      <button type="submit" disabled={isOff}>
-        {label}
-      </button>
-      <button type="button" onClick={close}>
-        Cancel
-      </button>
-    </div>
   );
 }

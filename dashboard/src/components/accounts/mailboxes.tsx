@@ -1,12 +1,17 @@
 import { Mail } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { useAccess } from "../../access.ts";
 import type { Mailbox } from "../../accounts.ts";
-import { useAnswer } from "../../answer.ts";
+import { refreshAll, useAnswer } from "../../answer.ts";
+import { change, type Send } from "../../send.ts";
 import { count, plain } from "../../words.ts";
 import { Allowed } from "../allowed.tsx";
 import { Command } from "../command.tsx";
 import { Empty } from "../empty.tsx";
+import { Revocable } from "../people/revocable.tsx";
 import { Problem } from "../problem.tsx";
 import { Ago } from "../time.tsx";
+import { ChangeMailbox } from "./changes.tsx";
 import { MailboxForm, Opener } from "./forms.tsx";
 import { Heading } from "./heading.tsx";
 
@@ -19,7 +24,7 @@ export function Mailboxes() {
       {value?.accounts.length === 0 && <NoMailboxes />}
       <ul class="list padded">
         {value?.accounts.map((mailbox) => (
-          <Item key={mailbox.name} mailbox={mailbox} />
+          <Item key={mailbox.name} mailbox={mailbox} all={value.accounts} />
         ))}
       </ul>
       {value && <Opener label="Connect a mailbox…" Form={MailboxForm} />}
@@ -37,10 +42,41 @@ function NoMailboxes() {
   );
 }
 
-function Item({ mailbox }: { mailbox: Mailbox }) {
+function Item({ mailbox, all }: { mailbox: Mailbox; all: Mailbox[] }) {
   const { name, state, address, folders, path, last_mail_us, mails, too_large, trouble } = mailbox;
+  const [isChanging, setChanging] = useState(false);
+  const mayChange = useAccess().may("put", `/.althing/mail/${name}`);
+  const credentials = useAnswer("query:credentials.list.v1").value?.credentials ?? [];
+  const login = credentials.find((it) => it.name === mailbox.credential && it.kind === "password");
+  // The form has stored it with the mailbox, and its name would stay taken.
+  const takesLogin =
+    login?.name === name && all.filter((it) => it.credential === name).length === 1;
+  const remove = async (send: Send) => {
+    // Not `send`: this item may be gone by the time of the answer.
+    await change("action:mail.disconnect.v1", { account: name });
+    if (takesLogin) await send("action:credentials.delete.v1", { name });
+    refreshAll();
+  };
   return (
-    <li>
+    <Revocable
+      words={["Remove…", "Remove it"]}
+      isAllowed={mayChange}
+      revoke={remove}
+      warning={<p>The emails that were copied stay.{takesLogin && " Its password is deleted."}</p>}
+      buttons={
+        mayChange &&
+        mailbox.is_followed && (
+          <button type="button" aria-expanded={isChanging} onClick={() => setChanging(true)}>
+            Change…
+          </button>
+        )
+      }
+      below={
+        isChanging && (
+          <ChangeMailbox mailbox={mailbox} login={login} close={() => setChanging(false)} />
+        )
+      }
+    >
       <Heading name={name} state={state} />
       <p>
         {last_mail_us == null ? (
@@ -62,6 +98,6 @@ function Item({ mailbox }: { mailbox: Mailbox }) {
       )}
       {trouble != null && <p class="problem">{plain(trouble)}</p>}
       {mailbox.command != null && <Command>{plain(mailbox.command)}</Command>}
-    </li>
+    </Revocable>
   );
 }

@@ -1,15 +1,15 @@
-import { useEffect, useState } from "preact/hooks";
-import { type Draft, inputOf, lacksProgram, nameOf, useAlarms } from "../../alarms.ts";
+import { useState } from "preact/hooks";
+import { type Draft, inputOf, nameOf } from "../../alarms.ts";
 import { useAnswer } from "../../answer.ts";
-import { useInstallation } from "../../install.ts";
+import { useInputs } from "../../mqtt.ts";
 import { decimalFault, writeDecimal } from "../../numbers.ts";
 import { useReadings } from "../../readings.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
+import { positionOf, inputOf as recorded, seriesOf } from "../../switches.ts";
 import { useTitles } from "../../titles/store.ts";
 import { plain, spanWords } from "../../words.ts";
 import { Failure } from "../failure.tsx";
-import { Progress } from "../install.tsx";
 import { Problem } from "../problem.tsx";
 
 const WAITS_SECONDS = [0, 60, 300, 600, 1_800, 3_600, 21_600, 86_400];
@@ -17,7 +17,7 @@ const CALMS_SECONDS = [10, 60, 600, 3_600];
 
 interface Props {
   first: Draft;
-  /** For a new alarm: the names that are in use. Setting one of them would replace its rule. */
+  /** For a new alarm: the names that are in use. */
   taken?: string[];
   done: (name: string) => void;
 }
@@ -36,22 +36,9 @@ export function AlarmForm({ first, taken, done }: Props) {
   };
   const isWaiting = sending.state === "waiting";
   const isTaken = !isWaiting && (taken?.includes(nameOf(draft)) ?? false);
-  const program = useInstallation(["alarm"]);
-  const list = useAlarms().value;
-  const isBlocked = Boolean(list?.hindrance);
-  const needsProgram = lacksProgram(list) && !draft.needs && program.isAllowed;
-  const [isPending, setPending] = useState(false);
-  const set = async () => {
-    setPending(false);
-    if (await send("action:alarm.set.v1", inputOf(draft))) done(nameOf(draft));
-  };
-  useEffect(() => {
-    if (isPending && !isBlocked && !isTaken) void set();
-  }, [isPending, isBlocked]);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
-    if (needsProgram) setPending(await program.begin());
-    else await set();
+    if (await send("action:alarm.set.v1", inputOf(draft))) done(nameOf(draft));
   };
   return (
     <form class="card" onSubmit={submit}>
@@ -83,16 +70,7 @@ export function AlarmForm({ first, taken, done }: Props) {
         {isTaken && <p class="problem">Another alarm has this name.</p>}
         <Failure sending={sending} />
       </div>
-      {needsProgram && (
-        <>
-          <small>
-            The first alarm on a sensor installs the alarm program. Stay on this page until the
-            alarm is set.
-          </small>
-          <Progress installation={program} />
-        </>
-      )}
-      <button type="submit" disabled={isWaiting || isTaken || (isPending && program.isBusy)}>
+      <button type="submit" disabled={isWaiting || isTaken}>
         Set the alarm
       </button>
     </form>
@@ -103,7 +81,16 @@ function Condition({ draft, change }: Part) {
   const { readings, error } = useReadings();
   const titles = useTitles();
   const now = readings?.find(({ series }) => series === draft.series);
-  const all = new Set([draft.series, ...(readings ?? []).map(({ series }) => series)]);
+  const inputs = useInputs();
+  // A leak sensor may not have reported yet.
+  const states = Object.keys(inputs)
+    .map(seriesOf)
+    .filter((it) => recorded(it, inputs)?.kind === "state");
+  const isState = states.includes(draft.series);
+  const all = new Set([draft.series, ...(readings ?? []).map(({ series }) => series), ...states]);
+  // The limits of a number say nothing about a state, and the other way round.
+  const choose = (series: string) =>
+    change(states.includes(series) === isState ? { series } : { series, above: "", below: "" });
   const unit = now?.unit ? ` (${plain(now.unit)})` : "";
   return (
     <>
@@ -112,7 +99,7 @@ function Condition({ draft, change }: Part) {
         <select
           required
           value={draft.series}
-          onChange={(event) => change({ series: event.currentTarget.value })}
+          onChange={(event) => choose(event.currentTarget.value)}
         >
           {[...all].map((series) => (
             <option key={series} value={series}>
@@ -122,27 +109,54 @@ function Condition({ draft, change }: Part) {
         </select>
         {now?.value != null && !now.stale && (
           <small>
-            {now.undated ? "Last known:" : "Now"} {writeDecimal(now.value)} {plain(now.unit)}
+            {now.undated ? "Last known:" : "Now"}{" "}
+            {isState ? positionOf(now.value) : `${writeDecimal(now.value)} ${plain(now.unit)}`}
           </small>
         )}
       </label>
       <Problem error={error} />
-      <div class="pair">
-        <Text
-          label={`is above${unit}`}
-          value={draft.above}
-          fault={decimalFault(draft.above)}
-          set={(above) => change({ above })}
-        />
-        <Text
-          label={`or below${unit}`}
-          value={draft.below}
-          fault={decimalFault(draft.below)}
-          set={(below) => change({ below })}
-        />
-      </div>
+      {isState ? (
+        <State draft={draft} change={change} />
+      ) : (
+        <div class="pair">
+          <Text
+            label={`is above${unit}`}
+            value={draft.above}
+            fault={decimalFault(draft.above)}
+            set={(above) => change({ above })}
+          />
+          <Text
+            label={`or below${unit}`}
+            value={draft.below}
+            fault={decimalFault(draft.below)}
+            set={(below) => change({ below })}
+          />
+        </div>
+      )}
       <Check label="or stops reporting" isOn={draft.silent} set={(silent) => change({ silent })} />
     </>
+  );
+}
+
+/** A state is stored as a limit between its two values. */
+function State({ draft, change }: Part) {
+  const halfway = writeDecimal(0.5);
+  const state = (draft.above !== "" && "on") || (draft.below !== "" && "off") || "";
+  const choose = (state: string) =>
+    change({ above: state === "on" ? halfway : "", below: state === "off" ? halfway : "" });
+  return (
+    <label class="field">
+      <span>is</span>
+      <select
+        required={draft.revision === ""}
+        value={state}
+        onChange={(event) => choose(event.currentTarget.value)}
+      >
+        <option value="">(not chosen)</option>
+        <option value="on">on</option>
+        <option value="off">off</option>
+      </select>
+    </label>
   );
 }
 

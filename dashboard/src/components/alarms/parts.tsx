@@ -1,9 +1,7 @@
-import { type Alarm, type AlarmList, type Delivery, lacksProgram } from "../../alarms.ts";
+import type { Alarm, Delivery } from "../../alarms.ts";
 import { reword } from "../../titles/reword.ts";
 import { useTitles } from "../../titles/store.ts";
-import { capital, plain } from "../../words.ts";
-import { Command } from "../command.tsx";
-import { Install } from "../install.tsx";
+import { plain } from "../../words.ts";
 import { Time } from "../time.tsx";
 
 const STATES = { quiet: "Quiet", waiting: "Waiting", on: "On", removed: "Removed" };
@@ -37,30 +35,5 @@ export function Deliveries({ deliveries }: { deliveries: Delivery[] }) {
         </small>
       ))}
     </>
-  );
-}
-
-/** The page installs a missing program. It replaces none, so it names the command for that. */
-export function Blocker({ list }: { list: AlarmList | null }) {
-  if (!list?.hindrance) return null;
-  if (lacksProgram(list)) {
-    return (
-      <div class="card">
-        <p>
-          <b>Alarms on sensors require the alarm program.</b> It is installed with your first such
-          alarm, or you can install it now.
-        </p>
-        <Install names={["alarm"]} label="Install the program" />
-      </div>
-    );
-  }
-  return (
-    <div class="card asking">
-      <p>
-        <b>Run this command before you set alarms on sensors.</b>{" "}
-        {capital(plain(list.hindrance.reason))}.
-      </p>
-      <Command>{plain(list.hindrance.command)}</Command>
-    </div>
   );
 }

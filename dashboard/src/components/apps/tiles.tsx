@@ -20,7 +20,7 @@ export function Tiles({ apps }: Output<"query:app.list.v1">) {
   );
 }
 
-/** Shows no error, because an older member lacks the operation. The Apps screen explains that. */
+/** Shows no error, because the Apps screen does. */
 export function HomeTiles() {
   const apps = useAnswer("query:app.list.v1").value?.apps ?? [];
   if (apps.length === 0) return null;

@@ -10,13 +10,13 @@ import {
 } from "../../automations/draft.ts";
 import { type Say, sayerOf, useOffers } from "../../automations/offers.ts";
 import { recordableInputs, recordSwitch } from "../../automations/record.ts";
-import { silentChoiceOf, type Target, targetsOf } from "../../automations/targets.ts";
+import { silentChoiceOf, targetsOf } from "../../automations/targets.ts";
 import type { Trial } from "../../automations/types.ts";
-import type { SafeState } from "../../devices.ts";
 import { useSender } from "../../send.ts";
 import { nameNew } from "../../titles/store.ts";
 import { TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
 import { count, isolated } from "../../words.ts";
+import { type Answers, useFirstAnswers } from "../devices/safe-state.tsx";
 import { Failure } from "../failure.tsx";
 import { Events } from "./parts.tsx";
 import { RareParts } from "./rare-parts.tsx";
@@ -28,10 +28,14 @@ interface Props {
   first: Draft;
   /** For a new automation: the ids of the others. */
   taken?: string[];
+  /** For a stored one: the revision that `first` shows. */
+  revision?: string;
   done: (name: string) => void;
 }
 
-export function AutomationForm({ first, taken, done }: Props) {
+export function AutomationForm({ first, taken, revision = "", done }: Props) {
+  // The form keeps what it was opened with, so it must not adopt a later revision.
+  const [seen] = useState(revision);
   const [typed, setTyped] = useState(first);
   const [typedTitle, setTypedTitle] = useState("");
   const [isSaving, setSaving] = useState(false);
@@ -39,8 +43,10 @@ export function AutomationForm({ first, taken, done }: Props) {
   const draft = fitted(typed, offers.kindOf(typed.series));
   const rule = ruleOf(draft);
   const targets = targetsOf(rule, offers.switched, recordableInputs(offers, useAccess()));
-  const [answers, setAnswers] = useState<Record<string, SafeState>>({});
-  const answered = targets.map((it) => ({ ...it, safe: it.safe ?? answers[it.name] ?? null }));
+  const [answers, setAnswers] = useState<Record<string, Answers>>({});
+  const unanswered = useFirstAnswers();
+  const answersOf = (name: string) => answers[name] ?? unanswered;
+  const answered = targets.map((it) => ({ ...it, safe: it.safe ?? answersOf(it.name).safe }));
   const silentChoice = silentChoiceOf(rule, answered);
   const title = titleOf(typedTitle);
   const saving = useSender();
@@ -60,20 +66,19 @@ export function AutomationForm({ first, taken, done }: Props) {
     const names = listed?.automations.map(({ rule }) => rule.name);
     return names ? freeName(draft, title, names) : null;
   };
-  const prepare = async ({ name, isRecorded, safe: stored }: Target) => {
-    if (!isRecorded && !(await recordSwitch(name, offers, saving.send))) return false;
-    const safe = answers[name];
-    if (stored !== null || safe === undefined) return true;
-    return (await saving.send("action:switch.configure.v1", { name, safe })) !== null;
-  };
   const store = async () => {
     const name = taken ? await newName() : draft.name;
     if (name === null) return;
-    // The devices come first, so that the rule never runs without their safe states.
-    for (const target of targets) {
-      if (!(await prepare(target))) return;
+    for (const target of targets.filter(({ isRecorded }) => !isRecorded)) {
+      if (!(await recordSwitch(target.name, offers, saving.send))) return;
     }
-    if (!(await saving.send("action:automation.set.v1", { ...rule, name }))) return;
+    const devices = targets.flatMap((target) => {
+      const { safe, keep, household } = answersOf(target.name);
+      if (target.safe !== null || safe === null) return [];
+      return [{ name: target.name, safe, keep, household: household || null }];
+    });
+    const input = { ...rule, name, devices, replace: true, revision: seen };
+    if (!(await saving.send("action:automation.set.v1", input))) return;
     if (title !== "" && title !== name) await nameNew({ kind: "automation", id: name, title });
     done(name);
   };
@@ -87,7 +92,10 @@ export function AutomationForm({ first, taken, done }: Props) {
     if (!form?.reportValidity()) return;
     setTried(typed);
     const name = taken ? freeName(draft, title, taken) : draft.name;
-    void trying.send("query:automation.try.v1", { rule: { ...rule, name }, days: 7 });
+    void trying.send("query:automation.try.v1", {
+      rule: { ...rule, name, replace: true },
+      days: 7,
+    });
   };
   // A browser cannot point at an invalid field inside a closed section.
   const unfold = () => rare.current?.setAttribute("open", "");
@@ -99,8 +107,10 @@ export function AutomationForm({ first, taken, done }: Props) {
         <TargetFields
           key={target.name}
           target={target}
-          answer={answers[target.name] ?? null}
-          set={(safe) => setAnswers({ ...answers, [target.name]: safe })}
+          answers={answersOf(target.name)}
+          set={(some) =>
+            setAnswers({ ...answers, [target.name]: { ...answersOf(target.name), ...some } })
+          }
           offers={offers}
         />
       ))}

@@ -4,20 +4,20 @@ import { useAccess } from "../../access.ts";
 import type { Draft } from "../../automations/draft.ts";
 import type { Offers } from "../../automations/offers.ts";
 import type { Target } from "../../automations/targets.ts";
-import { mayNameSafeState, type SafeState } from "../../devices.ts";
+import { mayNameSafeState } from "../../devices.ts";
 import { seriesOf, switchWords } from "../../switches.ts";
-import { SafeStateQuestion } from "../devices/safe-state.tsx";
+import { type Answers, DeviceQuestions } from "../devices/safe-state.tsx";
 import { DeviceLine } from "./device-line.tsx";
 import { Choice, type Part } from "./fields.tsx";
 
 interface Props {
   target: Target;
-  answer: SafeState | null;
-  set: (safe: SafeState) => void;
+  answers: Answers;
+  set: (answers: Partial<Answers>) => void;
   offers: Offers;
 }
 
-export function TargetFields({ target, answer, set, offers }: Props) {
+export function TargetFields({ target, answers, set, offers }: Props) {
   const { name, command, safe, isRecorded } = target;
   const isAsked = mayNameSafeState(useAccess(), command) && safe === null;
   if (!isRecorded && !isAsked) return null;
@@ -25,7 +25,9 @@ export function TargetFields({ target, answer, set, offers }: Props) {
   return (
     <div class="half">
       {isRecorded && <DeviceLine device={target} vocabulary={offers} />}
-      {isAsked && <SafeStateQuestion title={title} command={command} value={answer} set={set} />}
+      {isAsked && (
+        <DeviceQuestions title={title} command={command} answers={answers} isNew set={set} />
+      )}
     </div>
   );
 }

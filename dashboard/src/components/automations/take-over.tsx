@@ -4,12 +4,12 @@ import { useTitles } from "../../titles/store.ts";
 import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 
-/** Whoever sets a rule becomes its author, so this sets the rule unchanged. */
+/** Whoever sets a rule becomes its author, so this changes no field. */
 export function TakeOver({ rule, done }: { rule: Automation["rule"]; done?: () => void }) {
   const name = useTitles().automation(rule.name);
   const { sending, send } = useSender();
   const takeOver = async () => {
-    if (await send("action:automation.set.v1", rule)) done?.();
+    if (await send("action:automation.set.v1", { name: rule.name })) done?.();
   };
   return (
     <div>

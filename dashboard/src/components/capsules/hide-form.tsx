@@ -5,8 +5,11 @@ import { useBatch } from "../../capsules/batch.ts";
 import type { Choice } from "../../capsules/choice.ts";
 import { hides, objectionTo, planWithFreeName, stepsOf } from "../../capsules/moves.ts";
 import { HIDDEN, hidingPlaces } from "../../capsules/photo-folders.ts";
+import { useYou } from "../../people.ts";
 import { to } from "../../route.ts";
+import { useSender } from "../../send.ts";
 import { plain } from "../../words.ts";
+import { Failure } from "../failure.tsx";
 import { Traces } from "./move-form.tsx";
 import { Report } from "./report.tsx";
 
@@ -14,7 +17,8 @@ import { Report } from "./report.tsx";
 export function HideForm({ choice, close }: { choice: Choice; close: () => void }) {
   const access = useAccess();
   const places = hidingPlaces(access, choice.folder);
-  const [place, setPlace] = useState(places.length === 1 ? places[0] : undefined);
+  const [chosen, setPlace] = useState<string>();
+  const place = places.length === 1 ? places[0] : chosen;
   const [wasShared, setShared] = useState(false);
   const batch = useBatch("Hid");
   const { progress } = batch;
@@ -35,12 +39,7 @@ export function HideForm({ choice, close }: { choice: Choice; close: () => void 
   const isOpen = places.length > 0 && !batch.isBusy && !isOver;
   return (
     <form class="card" onSubmit={submit}>
-      {places.length === 0 && (
-        <p>
-          A hidden photo goes to your private folder, and you have none yet. You get one when you{" "}
-          <a href={to.connect}>set up a phone</a>, or from an owner.
-        </p>
-      )}
+      {places.length === 0 && <NoPrivateFolder />}
       {isOpen && (
         <>
           <p>
@@ -73,5 +72,32 @@ export function HideForm({ choice, close }: { choice: Choice; close: () => void 
         </div>
       )}
     </form>
+  );
+}
+
+function NoPrivateFolder() {
+  const you = useYou();
+  const { sending, send } = useSender();
+  return (
+    <>
+      <p>
+        A hidden photo goes to your private folder, and you have none yet.{" "}
+        {!you && <a href={to.connect}>Sign in as a person to get one.</a>}
+      </p>
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+      {you && (
+        <div class="buttons">
+          <button
+            type="button"
+            disabled={sending.state === "waiting"}
+            onClick={() => send("action:person.home.v1", {})}
+          >
+            Make my private folder
+          </button>
+        </div>
+      )}
+    </>
   );
 }

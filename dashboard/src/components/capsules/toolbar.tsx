@@ -3,6 +3,7 @@ import { useAccess } from "../../access.ts";
 import { downloadZip } from "../../capsules/addresses.ts";
 import { within } from "../../capsules/path.ts";
 import { go, to } from "../../route.ts";
+import { PrivateNote } from "../people/private-note.tsx";
 import { SharedNote } from "../people/shared-note.tsx";
 import { Picker, ROLL, useIntake } from "./add-files.tsx";
 import { Download } from "./download.tsx";
@@ -80,6 +81,7 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
         </div>
       )}
       {access.may("list", folder) && <SharedNote folder={folder} />}
+      <PrivateNote folder={folder} />
       {refusal}
       {open === "Folder" && <OtherFolder folder={folder} />}
       {open !== null && open !== "Folder" && (

@@ -1,22 +1,18 @@
 import { useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
 import { BACKUP_STATUS, type Backups } from "../../care.ts";
+import { useCell } from "../../cell.ts";
+import { house } from "../../live.ts";
 import { useSender } from "../../send.ts";
-import { capital, count, number, plain, size } from "../../words.ts";
-import { Allowed, OnlyLocal } from "../allowed.tsx";
-import { Command } from "../command.tsx";
+import { capital, number, plain, size } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 import { lazy } from "../lazy.tsx";
 import { Problem } from "../problem.tsx";
-import { Ago } from "../time.tsx";
+import { Ago, Time } from "../time.tsx";
+import { RecoveryKey } from "./recovery-key.tsx";
 
 const BackupSetup = lazy(() => import("./backup-setup.tsx").then((it) => it.BackupSetup));
-
-const UNITS: [name: string, seconds: number][] = [
-  ["day", 86_400],
-  ["hour", 3_600],
-  ["minute", 60],
-];
 
 export function Backup() {
   const { value, error } = useAnswer(BACKUP_STATUS);
@@ -32,9 +28,9 @@ export function Backup() {
             </b>
           </p>
           {value.last && <Facts {...value.last} />}
-          {value.recovery_key == null && <NoKey />}
-          <Schedule schedule={value.schedule} />
-          <Actions hasSchedule={value.schedule != null} />
+          {value.recovery_key == null && <RecoveryKey />}
+          <Schedule {...value} />
+          <Actions {...value} />
         </div>
       )}
     </section>
@@ -71,77 +67,81 @@ function Facts(last: NonNullable<Backups["last"]>) {
   );
 }
 
-function NoKey() {
-  return (
-    <>
-      <p>
-        Without a recovery key, anyone who gets hold of a backup can read everything in it. This
-        command prints words for you to write down. Later backups can only be opened with those
-        words.
-      </p>
-      <Command>althing key recovery</Command>
-    </>
-  );
-}
-
-function Actions({ hasSchedule }: { hasSchedule: boolean }) {
+function Actions({ settings }: Backups) {
   const [isOpen, setOpen] = useState(false);
-  const { sending, send } = useSender<"action:backup.take.v1">();
+  const { sending, send } = useSender<"action:backup.take.v1" | "action:backup.request.v1">();
   const isWaiting = sending.state === "waiting";
+  const operation = settings?.is_reached_here
+    ? "action:backup.take.v1"
+    : "action:backup.request.v1";
+  const answer = sending.state === "done" ? sending.answer : null;
   return (
     <>
       <div class="buttons">
-        {hasSchedule && (
+        {settings && (
           <Allowed to="snapshot">
-            <button
-              type="button"
-              disabled={isWaiting}
-              onClick={() => send("action:backup.take.v1", {})}
-            >
+            <button type="button" disabled={isWaiting} onClick={() => send(operation, {})}>
               Back up now
             </button>
           </Allowed>
         )}
-        <OnlyLocal task="choose where backups go">
+        <Allowed
+          to="put"
+          at="/.althing"
+          otherwise="An owner of the house chooses where backups go."
+        >
           <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            {hasSchedule ? "Change…" : "Set up backups…"}
+            {settings ? "Change…" : "Set up backups…"}
           </button>
-        </OnlyLocal>
+        </Allowed>
       </div>
       <div class="said" aria-live="polite">
         {isWaiting && <p class="soft">The backup is under way. Keep this page open.</p>}
-        {sending.state === "done" && <p>The backup is complete.</p>}
-        {sending.state === "done" &&
-          sending.answer.warnings.map((warning) => (
-            <small key={warning} class="attention">
-              {capital(plain(warning))}.
-            </small>
-          ))}
+        {answer && "warnings" in answer && <Taken warnings={answer.warnings} />}
+        {answer && !("warnings" in answer) && (
+          <p>The machine with the folder was asked. Its backup will show here.</p>
+        )}
         <Failure sending={sending} />
       </div>
-      {isOpen && <BackupSetup done={() => setOpen(false)} />}
+      {isOpen && <BackupSetup stored={settings ?? null} done={() => setOpen(false)} />}
     </>
   );
 }
 
-function Schedule({ schedule }: { schedule: Backups["schedule"] }) {
-  if (schedule == null) {
-    return <p class="soft">No schedule is set.</p>;
+function Taken({ warnings }: { warnings: string[] }) {
+  return (
+    <>
+      <p>The backup is complete.</p>
+      {warnings.map((warning) => (
+        <small key={warning} class="attention">
+          {capital(plain(warning))}.
+        </small>
+      ))}
+    </>
+  );
+}
+
+function Schedule({ settings, schedule }: Backups) {
+  const machine = useCell(house)?.machines.find(({ id }) => id === settings?.member);
+  if (settings == null) return <p class="soft">No schedule is set.</p>;
+  const { to, interval, at, next_us } = settings;
+  if (machine === undefined && !to.includes("://")) {
+    return (
+      <p class="problem">
+        The schedule wrote to {plain(to)} on a machine that has left, so no backups are made.
+      </p>
+    );
   }
   return (
     <>
       <p>
-        The schedule writes to {plain(schedule.to)}, with {interval(schedule.interval_seconds)}{" "}
-        between backups.
+        {plain(machine?.name ?? "Another machine")} writes to {plain(to)} every {plain(interval)}
+        {at && `, at ${plain(at)}`}. The next backup is due{" "}
+        {next_us == null ? "now" : <Time ms={next_us / 1_000} />}.
       </p>
-      {schedule.trouble && (
+      {schedule?.trouble && (
         <p class="problem">The last attempt failed: {plain(schedule.trouble)}</p>
       )}
     </>
   );
-}
-
-function interval(seconds: number): string {
-  const [name, unit] = UNITS.find(([, unit]) => seconds % unit === 0) ?? ["second", 1];
-  return count(seconds / unit, name);
 }

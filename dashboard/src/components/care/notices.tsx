@@ -101,7 +101,8 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
       secret: address.trim(),
     };
     const format = kind === "webhook" ? null : kind;
-    if (!(await send("action:credentials.store.v1", { ...credential, format }))) return null;
+    if (!(await send("action:credentials.store.v1", { ...credential, format, replace: true })))
+      return null;
     setStored(credential.name);
     return credential.name;
   };
@@ -113,9 +114,9 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
       if (webhook === null) return;
       webhooks.push(webhook);
     }
-    const { for_seconds = null, calm_seconds = null, mqtt = false } = alarm ?? {};
-    const rule = { for_seconds, calm_seconds, webhooks, mqtt: mqtt || service === "mqtt" };
-    if (await send("action:alarm.set.v1", { name, needs: true, ...rule })) done();
+    const receivers = service === "mqtt" ? { mqtt: true } : { webhooks };
+    const revision = alarm?.revision ?? "";
+    if (await send("action:alarm.set.v1", { name, needs: true, revision, ...receivers })) done();
   };
   return (
     <form onSubmit={submit}>

@@ -1,6 +1,7 @@
 import { usePolled } from "../../answer.ts";
 import { call } from "../../api.ts";
 import type { Output } from "../../operations.ts";
+import { usePeople } from "../../people.ts";
 import { to } from "../../route.ts";
 import { plain } from "../../words.ts";
 import { Revocable } from "../people/revocable.tsx";
@@ -18,6 +19,7 @@ export function ConnectedDevices({ devices }: { devices: Device[] }) {
   const { value, error } = usePolled(`${CAMERAS} ${hasFolders}`, async () =>
     hasFolders ? call(CAMERAS) : null,
   );
+  const people = usePeople();
   return (
     <>
       <Problem error={error} />
@@ -26,6 +28,7 @@ export function ConnectedDevices({ devices }: { devices: Device[] }) {
           <DeviceItem
             key={`${device.person} ${device.device} ${device.created_us}`}
             listed={device}
+            name={people?.find(({ id }) => id === device.person)?.name ?? device.person}
             camera={value?.folders.find(({ folder }) => folder === `${device.folder}/`)}
           />
         ))}
@@ -34,7 +37,14 @@ export function ConnectedDevices({ devices }: { devices: Device[] }) {
   );
 }
 
-function DeviceItem({ listed, camera }: { listed: Device; camera: CameraFolder | undefined }) {
+interface ItemProps {
+  listed: Device;
+  /** What its person is called. */
+  name: string;
+  camera: CameraFolder | undefined;
+}
+
+function DeviceItem({ listed, name, camera }: ItemProps) {
   const { device, folder } = listed;
   const person = listed.is_own ? null : listed.person;
   const client = camera?.clients.find((it) => it.device === `${listed.person}/${device}`);
@@ -44,7 +54,7 @@ function DeviceItem({ listed, camera }: { listed: Device; camera: CameraFolder |
       revoke={(send) => send("action:password.revoke.v1", { device, person })}
       warning={listed.camera && <p>Its backup stops. The photos that it has sent stay.</p>}
     >
-      <b>{plain(person === null ? device : `${device} (${person})`)}</b>
+      <b>{plain(person === null ? device : `${device} (${name})`)}</b>
       <small>
         {listed.camera ? "Phone" : "Computer"} · set up <Time ms={listed.created_us / 1_000} />
       </small>

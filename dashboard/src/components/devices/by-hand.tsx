@@ -8,7 +8,10 @@ import { Failure } from "../failure.tsx";
 export const HOLDS_SECONDS = [300, 900, 1_800, 3_600, 10_800, 28_800, 86_400, 604_800, 2_592_000];
 
 /** Switches a device by hand, or hands it back to its rules. */
-export function ByHand({ device: { name, command, safe, releasable } }: { device: Device }) {
+export function ByHand({ device }: { device: Device }) {
+  const { name, command, safe, releasable, rules, extensions = [] } = device;
+  const [isForEver, setForEver] = useState(false);
+  const hasRules = rules.length + extensions.length > 0;
   const { sending, send } = useSender();
   const [seconds, setSeconds] = useState<number | null>(null);
   const isBusy = sending.state === "waiting";
@@ -20,13 +23,20 @@ export function ByHand({ device: { name, command, safe, releasable } }: { device
             key={state}
             type="button"
             disabled={isBusy}
-            onClick={() => send("action:switch.turn.v1", { name, state, for_seconds: seconds })}
+            onClick={() =>
+              send("action:switch.turn.v1", {
+                name,
+                state,
+                for_seconds: isForEver ? null : seconds,
+                for_ever: isForEver,
+              })
+            }
           >
             Switch {positionWords(state, command)}
           </button>
         ))}
         {/* The node ends a change only for a device that it controls. */}
-        {safe !== null && (
+        {safe !== null && !isForEver && (
           <span class="buttons">
             for
             <Duration
@@ -38,13 +48,23 @@ export function ByHand({ device: { name, command, safe, releasable } }: { device
             />
           </span>
         )}
+        {safe !== null && (
+          <label class="check">
+            <input
+              type="checkbox"
+              checked={isForEver}
+              onChange={(event) => setForEver(event.currentTarget.checked)}
+            />
+            until I say otherwise
+          </label>
+        )}
         {releasable && (
           <button
             type="button"
             disabled={isBusy}
             onClick={() => send("action:switch.release.v1", { name })}
           >
-            Hand back to its rules
+            {hasRules || safe === "none" ? "Hand back to its rules" : "Back to its safe state"}
           </button>
         )}
       </div>

@@ -10,7 +10,8 @@ export function NotAllowed({ topic }: { topic: string }) {
       <p>You may not switch this device. Ask an owner to allow it.</p>
       <details>
         <summary>How to allow it</summary>
-        An owner runs this command, with the name of your token as NAME:
+        An owner can let everybody who lives here switch it, under Details. For one person, an owner
+        runs this command, with the name of your token as NAME:
         <Command>{`althing grant NAME sys/mqtt.publish --prefix ${quoted}`}</Command>
       </details>
     </>

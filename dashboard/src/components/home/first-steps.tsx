@@ -1,7 +1,7 @@
 import { Archive, type LucideIcon, Plug, Smartphone, UserPlus } from "lucide-preact";
 import { Access, useAccess } from "../../access.ts";
 import { useAnswer } from "../../answer.ts";
-import { useHolders } from "../../people.ts";
+import { useHolders, useYou } from "../../people.ts";
 import { to } from "../../route.ts";
 import type { House } from "../../types.ts";
 import { EmblemLink } from "../emblem-link.tsx";
@@ -18,7 +18,9 @@ function RemainingSteps() {
   const holders = useHolders().value;
   const inputs = useAnswer("query:mqtt.show.v1").value?.inputs;
   const lacksPhone = passwords?.every(({ camera }) => !camera);
-  const lacksFamily = holders?.every(({ grants }) => !new Access({ grants }).mayConnect);
+  const you = useYou();
+  const others = holders?.filter(({ key }) => key !== you?.key);
+  const lacksFamily = others?.every(({ grants }) => !new Access({ grants }).mayConnect);
   const lacksDevices = inputs && Object.keys(inputs).length === 0;
   return (
     <section aria-label="First steps">

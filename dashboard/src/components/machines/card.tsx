@@ -64,7 +64,7 @@ function LastSeen({ machine: { state, heard_us } }: { machine: Machine }) {
   return connection.state === "away" ? seen(connection.since) : <>Online</>;
 }
 
-/** The whole disk, including what other programs store on it. An older node reports no size. */
+/** The whole disk, including what other programs store on it. Some systems report no size. */
 function Disk({ name, report }: { name: string; report: Report | null }) {
   if (report?.is_other_disk)
     return <p class="disk attention">The disk with its files is missing.</p>;

@@ -6,8 +6,15 @@ import { Failure } from "../failure.tsx";
 
 const CREDENTIAL = "mqtt-broker";
 
+interface Props {
+  broker?: Broker;
+  revision?: string | null | undefined;
+  done?: () => void;
+}
+
 /** Sets the broker. The settings of `broker` that have no field here stay. */
-export function BrokerForm({ broker, done }: { broker?: Broker; done?: () => void }) {
+export function BrokerForm({ broker, revision, done }: Props) {
+  const [seen] = useState(revision ?? "");
   const [typed, setTyped] = useState(broker?.address ?? "");
   const [user, setUser] = useState(broker?.user ?? "");
   const [secret, setSecret] = useState("");
@@ -15,10 +22,14 @@ export function BrokerForm({ broker, done }: { broker?: Broker; done?: () => voi
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     const address = typed.includes("://") ? typed.trim() : `mqtt://${typed.trim()}`;
-    const input: Input<"action:mqtt.set.v1"> = { ...broker, address, user: user.trim() || null };
+    const input: Input<"action:mqtt.set.v1"> = {
+      address,
+      user: user.trim() || null,
+      revision: seen,
+    };
     if (input.user === null) input.credential = null;
     if (input.user !== null && secret !== "") {
-      const credential = { name: CREDENTIAL, secret, receivers: [address] };
+      const credential = { name: CREDENTIAL, secret, receivers: [address], replace: true };
       if (!(await send("action:credentials.store.v1", credential))) return;
       input.credential = CREDENTIAL;
     }

@@ -16,12 +16,14 @@ export function TopicForm({ taken }: { taken: string[] }) {
     const form = event.currentTarget as HTMLFormElement;
     const typed = (name: string) => String(new FormData(form).get(name)).trim();
     const [topic, field, unit] = [typed("topic"), typed("field") || null, typed("unit")];
-    if (await send("action:mqtt.add.v1", { name: typed("name"), topic, field, unit })) form.reset();
+    if (await send("action:mqtt.add.v1", { name: typed("name"), topic, field, unit, revision: "" }))
+      form.reset();
   };
-  // The node would replace an input of the same name.
   const check = (input: HTMLInputElement) => {
     const isTaken = input.name === "name" && taken.includes(input.value.trim());
-    input.setCustomValidity(isTaken ? "Another sensor has this name." : "");
+    input.setCustomValidity(
+      isTaken ? "Another sensor has this name. You can change it above." : "",
+    );
   };
   return (
     <details>

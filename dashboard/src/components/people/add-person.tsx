@@ -1,8 +1,6 @@
 import { useState } from "preact/hooks";
-import { leaveSpare } from "../../codes.ts";
-import { freeName, type Holder, ISSUE } from "../../people.ts";
+import { ADD } from "../../people.ts";
 import { useSender } from "../../send.ts";
-import { nameNew, useTitles } from "../../titles/store.ts";
 import { TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
 import { isolated } from "../../words.ts";
 import { Failure } from "../failure.tsx";
@@ -15,33 +13,23 @@ const ROLES: Record<string, [words: string, hint: string]> = {
     "Can view everything",
     "Cannot change anything. The log shows private names and values too.",
   ],
-  operator: [
-    "Looks after the house",
-    "Can do everything, including adding people and removing you.",
-  ],
+  owner: ["Looks after the house", "Can do everything, including adding people and removing you."],
 };
 
-export function AddPerson({ others, close }: { others: Holder[]; close: () => void }) {
+export function AddPerson({ close }: { close: () => void }) {
   const [typed, setTyped] = useState("");
   const [role, setRole] = useState("household");
   const [seconds, setSeconds] = useState(0);
-  const { sending, send } = useSender<typeof ISSUE>();
-  const titles = useTitles();
+  const { sending, send } = useSender<typeof ADD>();
   const title = titleOf(typed);
   if (sending.state === "done") {
     const { token } = sending.answer;
     return <NewLink title={`The link for ${isolated(title)}`} token={token} close={close} />;
   }
   const isWaiting = sending.state === "waiting";
-  const isTaken =
-    !isWaiting && others.some(({ key, name }) => titles.person(key, name) === isolated(title));
-  const add = async (event: SubmitEvent) => {
+  const add = (event: SubmitEvent) => {
     event.preventDefault();
-    const name = freeName(title, others);
-    const issued = await send(ISSUE, { name, role, ttl_seconds: seconds || null });
-    if (issued === null) return;
-    void leaveSpare(issued.token);
-    if (title !== name) await nameNew({ kind: "person", id: issued.key, title });
+    void send(ADD, { name: title, role, ttl_seconds: seconds || null });
   };
   return (
     <form class="card" onSubmit={add}>
@@ -69,11 +57,10 @@ export function AddPerson({ others, close }: { others: Holder[]; close: () => vo
       </label>
       <Lifetime seconds={seconds} set={setSeconds} mayLast />
       <div aria-live="polite">
-        {isTaken && <p class="problem">Someone else has this name.</p>}
         <Failure sending={sending} />
       </div>
       <div class="buttons">
-        <button type="submit" disabled={isWaiting || isTaken || title === ""}>
+        <button type="submit" disabled={isWaiting || title === ""}>
           Create the link
         </button>
         <button type="button" disabled={isWaiting} onClick={close}>

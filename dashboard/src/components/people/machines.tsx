@@ -14,15 +14,14 @@ import { Revocable } from "./revocable.tsx";
 
 /** On all addresses of the machine, so that a new one from the router changes nothing. */
 const LISTEN = { key: "peers.listen", value: "0.0.0.0:3001" };
-const LIFETIME_US = 3_600_000_000;
 
 interface MachineKind {
-  role: "voter" | "learner";
+  role: "standby" | "learner";
   /** Appended to `althing join`. */
   flags: string;
 }
 
-const ALWAYS_ON: MachineKind = { role: "voter", flags: "" };
+const ALWAYS_ON: MachineKind = { role: "standby", flags: "" };
 const OFTEN_OFF: MachineKind = { role: "learner", flags: " --set node.often_off=true" };
 
 /** The open invitations, and the button for a new one. */
@@ -64,10 +63,10 @@ export function Invitations() {
         </button>
       </div>
       <p class="more">
-        The new machine gets all the data and a vote, and its commands have full access. With three
-        machines, this screen shows whether you can afford to lose one. A laptop gets no vote, so it
-        may sleep whenever it likes. Both need Linux; a Mac or Windows computer can use this page
-        without joining.
+        The new machine gets all the data, and its commands have full access. It gets a vote once
+        there are three machines, and then this screen shows whether you can afford to lose one. A
+        laptop gets no vote, so it may sleep whenever it likes. Both need Linux; a Mac or Windows
+        computer can use this page without joining.
       </p>
     </>
   );
@@ -115,18 +114,13 @@ function useInviting(mustListen: boolean) {
     setError(null);
     try {
       if (mustListen) await call("action:config.set.v1", LISTEN);
-      const draft = await call("action:member.draft_token.v1");
-      // The realm judges the end by its own clock, which may differ from this device's.
-      const { clock_us } = await call("query:realm.status.v1");
-      setJoins([
-        ...joins,
-        { invite: draft.invite, command: `althing join ${draft.token}${flags}` },
-      ]);
-      const expires_us = clock_us + LIFETIME_US;
-      // With this grant, the machine that joins makes itself an owner. Then it revokes the grant.
-      const subject = `key:${draft.invite}`;
-      await call("action:grant.add.v1", { subject, program: "*", method: "*", expires_us });
-      await send("action:member.invite.v1", { invite: draft.invite, role, expires_us });
+      const made = await send("action:invitation.add.v1", { role, owner: true });
+      if (made !== null) {
+        setJoins([
+          ...joins,
+          { invite: made.invite, command: `althing join ${made.token}${flags}` },
+        ]);
+      }
     } catch (failure) {
       setError(asError(failure));
     }

@@ -11,6 +11,8 @@ interface Props {
   revoke: (send: Send) => Promise<unknown>;
   /** Default: whether the token may revoke grants. */
   isAllowed?: boolean;
+  /** The labels of the button that asks, and of the one that confirms. */
+  words?: [asks: string, confirms: string];
   /** What the user should know before revoking. */
   warning?: ComponentChildren;
   /** Further buttons. */
@@ -21,12 +23,15 @@ interface Props {
 }
 
 /** A list item with a button that revokes it. That cannot be undone, so the button asks first. */
-export function Revocable({ revoke, isAllowed, warning, buttons, below, children }: Props) {
+export function Revocable({ revoke, isAllowed, words, warning, buttons, below, children }: Props) {
+  const [asks, confirms] = words ?? ["Revoke…", "Revoke it"];
   const access = useAccess();
   const [isAsking, setAsking] = useState(false);
   const [error, setError] = useState<Error | null>(null);
   const { sending, send } = useSender();
-  const revokeNow = async () => {
+  const revokeNow = async ({ detail }: MouseEvent) => {
+    // This button appears under the pointer, so the second click of a double click must not count.
+    if (detail > 1) return;
     setError(null);
     try {
       await revoke(send);
@@ -46,8 +51,8 @@ export function Revocable({ revoke, isAllowed, warning, buttons, below, children
       <div class="buttons">
         {!isAsking && buttons}
         {(isAllowed ?? access.maySomewhere("revoke")) && (
-          <button type="button" onClick={() => setAsking(!isAsking)}>
-            {isAsking ? "Keep it" : "Revoke…"}
+          <button type="button" onClick={({ detail }) => detail < 2 && setAsking(!isAsking)}>
+            {isAsking ? "Keep it" : asks}
           </button>
         )}
         {isAsking && (
@@ -57,7 +62,7 @@ export function Revocable({ revoke, isAllowed, warning, buttons, below, children
             disabled={sending.state === "waiting"}
             onClick={revokeNow}
           >
-            Revoke it
+            {confirms}
           </button>
         )}
       </div>

@@ -149,7 +149,7 @@ export function sharing(family: Family): void {
     await goTo(ann, "#/people");
     await permission.getByRole("button", { name: "Revoke…" }).click();
     await press(ann, "Revoke it");
-    await ann.getByText("Shows nothing any more").waitFor();
+    await ann.getByText("Shows nothing now").waitFor();
   });
 
   test("a link in a mount follows its folder, and not the name", async (t) => {

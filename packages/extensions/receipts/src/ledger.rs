@@ -16,6 +16,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum number of receipts with the same date and total to compare against.
 const CANDIDATES_MAX: usize = 100;
 
+/// Where `althing up --samples` and the manual put invented receipts.
+const SAMPLES: &str = "/receipts/samples/";
+
 /// Sort key: (content hash, is uncorrected, revision, path). Only the first of several identical files is counted.
 type ContentKey = (String, bool, u64, String);
 /// Sort key: ((date, total), revision, path).
@@ -29,6 +32,8 @@ pub(crate) struct Ledger {
     by_purchase: BTreeSet<PurchaseKey>,
     /// User-entered seller names, keyed by revision and path.
     named: BTreeMap<(u64, String), (Seller, String)>,
+    /// The number of counted receipts that are no samples.
+    real: usize,
     pub(crate) totals: Totals,
 }
 
@@ -42,6 +47,7 @@ impl Ledger {
                 self.by_purchase.remove(&key);
             }
             self.named.remove(&(old.since, path.into()));
+            self.real -= usize::from(is_real(path, old));
             self.totals.count(old, -1);
         }
         if let Some(new) = new {
@@ -50,6 +56,7 @@ impl Ledger {
             if let Some(name) = new.given_name() {
                 self.named.insert((new.since, path.into()), (new.seller.clone(), name.clone()));
             }
+            self.real += usize::from(is_real(path, &new));
             self.totals.count(&new, 1);
             self.files.insert(path.into(), new);
         }
@@ -58,8 +65,12 @@ impl Ledger {
 
     /// Like `set`, but returns the other files whose status must be recomputed.
     pub(crate) fn change(&mut self, path: &str, new: Option<Summary>) -> Vec<String> {
+        let had_real = self.real > 0;
         let old = self.set(path, new);
         let mut touched = Vec::new();
+        if had_real != (self.real > 0) {
+            touched.extend(self.files.keys().filter(|path| path.starts_with(SAMPLES)));
+        }
         for summary in old.iter().chain(self.files.get(path)) {
             if self.original(path, summary).is_none() {
                 touched.extend(self.copies(&summary.content).map(|key| &key.3));
@@ -101,6 +112,9 @@ impl Ledger {
         if summary.answer("ignore") == Some(true) {
             return (Status::Ignored, None);
         }
+        if self.real > 0 && path.starts_with(SAMPLES) {
+            return (Status::Sample, None);
+        }
         if let Some(original) = self.original(path, summary) {
             return (Status::Copy, Some(original.clone()));
         }
@@ -135,6 +149,10 @@ impl Ledger {
             self.files.get(*other).is_some_and(|other| is_same_purchase(summary, other))
         })
     }
+}
+
+fn is_real(path: &str, summary: &Summary) -> bool {
+    summary.status == Status::Counted && !path.starts_with(SAMPLES)
 }
 
 fn content_key(path: &str, summary: &Summary) -> ContentKey {

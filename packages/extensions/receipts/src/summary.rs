@@ -25,6 +25,8 @@ pub(crate) enum Status {
     Waiting,
     /// The file is an email that is not a receipt.
     Letter,
+    /// The file is a sample, and there are real receipts.
+    Sample,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

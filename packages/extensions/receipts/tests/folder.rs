@@ -279,3 +279,14 @@ proptest! {
         prop_assert!(calls[before..].iter().all(|(name, _)| !name.contains("sidecar")));
     }
 }
+
+#[test]
+fn samples_count_only_while_there_is_no_real_receipt() {
+    let mut folder = Folder::new();
+    assert_eq!(folder.put("samples/bread.pdf", BREAD)["status"], "counted");
+    folder.put("noon.pdf", BREAD_AT_NOON);
+    assert_eq!(folder.summary("samples/bread.pdf")["status"], "sample");
+    assert_eq!(folder.report()["receipts"], 1);
+    folder.correct("noon.pdf", json!({"ignore": true}));
+    assert_eq!(folder.summary("samples/bread.pdf")["status"], "counted");
+}

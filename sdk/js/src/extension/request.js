@@ -45,6 +45,7 @@ export class Request {
     this.headers = new Headers(headers.map(({ name, value }) => [name.toLowerCase(), value]));
     this.body = body;
     this.visitor = this.#sender("althing-visitor");
+    this.visitorName = this.#sender("althing-visitor-name") ?? this.visitor;
     this.hook = this.#sender("althing-hook");
   }
 

@@ -77,9 +77,15 @@ class Request:
 
     @property
     def visitor(self) -> str | None:
-        """The name of the signed-in person, or ``None`` for a webhook."""
+        """The id of the signed-in person, or ``None`` for a webhook."""
         name = self.headers.get("althing-visitor")
         return None if name is None else unquote(name)
+
+    @property
+    def visitor_name(self) -> str | None:
+        """What the signed-in person is called. Show this, but decide by ``visitor``."""
+        name = self.headers.get("althing-visitor-name")
+        return self.visitor if name is None else unquote(name)
 
     @property
     def hook(self) -> str | None:

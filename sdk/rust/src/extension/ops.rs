@@ -1087,8 +1087,8 @@ pub enum WebhookFormat {
 #[serde(deny_unknown_fields)]
 pub struct StoreCredential {
     /// Treat the secret as an API key, sent as `Authorization: Bearer KEY`.
-    #[serde(default)]
-    pub api_key: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub api_key: Option<bool>,
     /// The webhook's payload format. By default, the full notice is sent as JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub format: Option<WebhookFormat>,
@@ -1096,16 +1096,22 @@ pub struct StoreCredential {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub header: Option<String>,
     /// The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`.
-    /// Replaces any credential with this name.
     pub name: String,
     /// An additional entry for `receivers`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub receiver: Option<String>,
     /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
-    #[serde(default)]
-    pub receivers: Vec<String>,
-    /// A password or API key if receivers are given, otherwise a webhook URL.
-    pub secret: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub receivers: Option<Vec<String>>,
+    /// Start afresh. Otherwise, omitted fields keep their values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replace: Option<bool>,
+    /// Refuse the change unless the setting still has this revision. Empty if it must not exist yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
+    /// A password or API key if receivers are given, otherwise a webhook URL. Default: the stored one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
     /// The user name for the password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
@@ -1221,6 +1227,9 @@ pub struct Credential {
     /// The only addresses that may receive the secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub receivers: Option<Vec<String>>,
+    /// Identifies this version of its settings, for a later change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
     /// The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_us: Option<u64>,
@@ -1283,15 +1292,18 @@ pub struct MailServer {
     pub ca: Option<String>,
     /// The credential with the password, or with the OAuth grant. It must be stored for `address`.
     pub credential: String,
-    /// The server folders to fetch. Only the first gets new-mail notifications.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub folders: Option<Vec<String>>,
+    /// The server folders to fetch, at least one. Only the first gets new-mail notifications.
+    #[serde(default)]
+    pub folders: Vec<String>,
     /// Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
     #[serde(default)]
     pub mark_read: bool,
     /// The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`.
     #[serde(default)]
     pub path: String,
+    /// Store the inbox, or mail that was private, although `path` is not. It lapses when `folders` or `path` change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shared: Option<bool>,
     /// Skip messages that arrived before this day: `YYYY-MM-DD`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<String>,

@@ -40,7 +40,7 @@ pub(super) async fn rows(bench: &Bench) -> Result<Vec<Row>> {
         json!({"name": "home", "secret": "sesame", "user": "anna", "receivers": [address]});
     client.call("action:credentials.store.v1", credential, Freshness::default()).await?;
     let fetch = async |account: &str, expected: u64| {
-        let source = json!({"address": address, "credential": "home", "path": "/post"});
+        let source = json!({"address": address, "credential": "home", "path": "/post", "folders": ["INBOX"], "shared": true});
         let input = json!({"account": account, "source": source});
         let begun = Instant::now();
         let fetched = client.call("action:mail.fetch.v1", input, Freshness::default()).await?;

@@ -62,7 +62,7 @@ impl Figures {
         let indexing = async { wait_for_index(&client).await.map(|()| begun.elapsed()) };
         let ((trash_versions, settled), indexed) = try_join(settling, indexing).await?;
         let archive = format!("{}/", backups.display());
-        let backup = async || node.althing(&["backup", &archive]);
+        let backup = async || node.althing(&["backup", &archive, "--unencrypted"]);
         let figures = Self {
             first_answer: node.started_in,
             first_list,

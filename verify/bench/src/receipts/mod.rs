@@ -45,7 +45,7 @@ pub(crate) async fn run(args: &Args, althing: &Path, guests: &Path, data: &Path)
         let name = file.strip_prefix(&args.dir)?;
         let path = format!("/receipts/{}", text(name)?);
         let begun = Instant::now();
-        node.althing(&["capsule", "put", text(file)?, &path])?;
+        node.althing(&["file", "put", text(file)?, &path])?;
         let summary = summary(&client, &path).await?;
         let took = begun.elapsed();
         let truth = match truth::beside(file)? {
@@ -62,7 +62,7 @@ pub(crate) async fn run(args: &Args, althing: &Path, guests: &Path, data: &Path)
         };
         say(format_args!("{}: {verdict}", name.display()));
         // Remove each file after scoring. Public data sets contain duplicates, which would lose their review flags.
-        node.althing(&["capsule", "rm", &path])?;
+        node.althing(&["file", "rm", &path])?;
     }
     node.process.stop()?;
     Ok(scores.table())

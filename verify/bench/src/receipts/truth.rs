@@ -1,10 +1,11 @@
 //! Ground truth for a receipt: from our generator, SROIE, invoice2data, or the XML in the PDF. It uses no code from the
 //! extension.
 
+use althing_protocol::read_text;
 use althing_receipt_samples::TRUTH_FILE;
 use anyhow::{Context, Result};
 use serde_json::Value;
-use std::{fs, path::Path};
+use std::path::Path;
 
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
@@ -24,8 +25,7 @@ pub(super) fn beside(receipt: &Path) -> Result<Option<Truth>> {
     let files = [receipt.with_extension("json"), receipt.with_file_name(TRUTH_FILE)];
     let Some(file) = files.iter().find(|file| file.exists()) else { return Ok(None) };
     let read = || {
-        let json: Value =
-            serde_json::from_str(fs::read_to_string(file)?.trim_start_matches('\u{feff}'))?;
+        let json: Value = serde_json::from_str(&read_text(file)?)?;
         let record = match file.ends_with(TRUTH_FILE) {
             true => receipt.file_name().and_then(|name| json.get(name.to_str()?)),
             false => json.get(0).or(Some(&json)),

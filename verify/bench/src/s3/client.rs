@@ -148,7 +148,7 @@ impl Putter {
 
 impl load::Client for Putter {
     async fn next(&mut self) -> Result<Done> {
-        for stretch in self.object.chunks_exact_mut(STAMP_EVERY_BYTES) {
+        for stretch in self.object.as_chunks_mut::<STAMP_EVERY_BYTES>().0 {
             stretch[..8].copy_from_slice(&self.number.to_le_bytes());
         }
         let path = path(self.folder, self.number);

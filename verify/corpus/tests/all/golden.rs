@@ -11,6 +11,7 @@ use std::{env, fs};
 const FROZEN: &[(u32, &str)] = &[
     (1, "a82886a695af93885efa33bc3d1241b0b876b11107eebc4ebf0d3164199c6914"),
     (2, "2529d22622f732c2f417e79a1461efffd7592fc1c8676011630ad824ac446a5d"),
+    (3, "b2efe81a9125474ad9badeab8ed5d9044165768c2cd835e98fbffdbc9db3d56b"),
 ];
 
 fn is_frozen(number: u32) -> bool {

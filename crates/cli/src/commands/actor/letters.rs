@@ -7,7 +7,7 @@ use althing_operations::{
     actor::{RetryInput, ShownFailure, ShownSender},
     api::ACTOR_RETRY,
 };
-use althing_protocol::released;
+use althing_protocol::phrases;
 
 /// Maximum characters shown of a message or a reason.
 const WIDTH: usize = 48;
@@ -70,7 +70,7 @@ pub(super) fn sender(from: &ShownSender) -> String {
 
 /// Formats a failure as one line. An exception says more than the trap that follows it.
 pub(super) fn why(failure: &ShownFailure) -> String {
-    let reason = released::actor_exception(&failure.message).unwrap_or(&failure.message);
+    let reason = phrases::actor_exception(&failure.message).unwrap_or(&failure.message);
     format!("{}: {}", failure.kind, preview(reason.as_bytes(), 2 * WIDTH))
 }
 

@@ -15,7 +15,7 @@ use crate::{
     prelude::*,
     values::{self, Source},
 };
-use althing_protocol::{json, limits, parser_words};
+use althing_protocol::{json, limits};
 use serde::de::IgnoredAny;
 
 /// Spawn actors, send them messages, and inspect their history
@@ -167,7 +167,6 @@ fn message(source: &Source) -> Result<Value> {
     let text = source.read_text(limits::INSTRUCTION_BYTES_MAX)?;
     // This parse reports the position of a syntax error.
     serde_json::from_str::<IgnoredAny>(&text).map_err(|e| {
-        let e = parser_words(&text, e);
         Error::invalid(format!("message: not JSON: {e}; a string must be quoted: '\"text\"'"))
     })?;
     json::parse("message", text.as_bytes())

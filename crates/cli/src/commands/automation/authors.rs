@@ -1,6 +1,6 @@
 //! Handles automations whose author is about to be revoked, which would stop them from running.
 
-use super::{AutomationShown, name};
+use super::{AutomationShown, SetInput, name};
 use crate::{
     commands::{confirm, titles},
     prelude::*,
@@ -16,7 +16,7 @@ pub(in crate::commands) async fn offer_to_adopt(
     adopt: bool,
 ) -> Vec<String> {
     let own = set_by(remote, keys).await;
-    let titles = titles::all(remote).await.unwrap_or_default();
+    let titles = titles::all(remote).await;
 
     let mut notes = Vec::new();
     for automation in own {
@@ -30,7 +30,7 @@ pub(in crate::commands) async fn offer_to_adopt(
             "the automation {name} stops switching, and its device goes to its safe state, if it has one"
         );
         notes.push(if adopt || (may_ask && confirm(false, question).is_ok()) {
-            match remote.send(AUTOMATION_SET, &automation.rule).await {
+            match remote.send(AUTOMATION_SET, &SetInput::adoption(id.clone())).await {
                 Ok(_) => format!("the automation {name} goes on with your rights"),
                 Err(error) => format!("{left}: {}", error.message),
             }
@@ -54,7 +54,7 @@ pub(in crate::commands) async fn dependants(remote: &Remote, keys: &[&str]) -> V
 }
 
 async fn set_by(remote: &Remote, keys: &[&str]) -> Vec<AutomationShown> {
-    let all = remote.send_if_offered(AUTOMATION_LIST).await.ok().flatten();
+    let all = remote.send(AUTOMATION_LIST, &Nothing {}).await;
     let mut own = all.map(|list| list.automations).unwrap_or_default();
     own.retain(|automation| keys.contains(&automation.author.as_str()));
     own

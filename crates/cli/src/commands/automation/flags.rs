@@ -1,15 +1,19 @@
-//! Builds a rule from the flags of `althing automation set`.
+//! Builds a rule, or a change of one, from the flags of `althing automation set`.
 
 use super::action::TypedAction;
 use crate::{
     commands::{alarm::seconds, job::one_of},
     prelude::*,
 };
-use althing_alarms::api::number;
+use althing_alarms::api::{SensorState, number};
 use althing_automations::api::{
-    Action, AutomationRule, Condition, Place, Silent, Weekday, When, Window,
+    AUTOMATION_SHOW, Action, AutomationRule, Condition, NameInput, Place, RuleEdit, Silent,
+    Weekday, Window,
 };
 use althing_context::zone::Zone;
+use althing_operations::edit::{Edit, Patch};
+use serde::Serialize;
+use serde_json::Value;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Rule {
@@ -31,6 +35,10 @@ pub(crate) struct Rule {
     /// Switch on below this value
     #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
     below: Option<f64>,
+    /// For a sensor that is on or off: switch on in this state
+    #[arg(long, conflicts_with_all = ["at", "need", "above", "below", "release"])]
+    #[arg(value_parser = one_of::<SensorState>(["on", "off"]))]
+    is: Option<SensorState>,
     /// Stay on until the value is back past this one [default: the limit]
     #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
     release: Option<f64>,
@@ -44,8 +52,8 @@ pub(crate) struct Rule {
     #[arg(long, value_name = "ID", group = "trigger")]
     need: Option<Option<String>>,
     /// How long the trigger must hold, like 5m
-    #[arg(long = "for", value_name = "DURATION", value_parser = seconds, default_value = "0s")]
-    lasting: u64,
+    #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
+    lasting: Option<u64>,
     /// Stay on for this long after the trigger has ended
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     stay: Option<u64>,
@@ -58,7 +66,7 @@ pub(crate) struct Rule {
     /// Switch on only during this part of the day, like 22:00-06:00 or sunset-sunrise
     #[arg(long, value_name = "HH:MM-HH:MM", value_parser = window)]
     between: Option<Window>,
-    /// On only while this holds, like 'cellar/dht22/temperature above 10'; may be repeated
+    /// On only while this holds, like 'cellar/dht22/temperature above 10' or 'hall/door is off'; may be repeated
     #[arg(long = "if", value_name = "CONDITION", value_parser = condition)]
     only_if: Vec<Condition>,
     /// Time zone, like Europe/Berlin [default: this machine's time zone]
@@ -74,58 +82,79 @@ pub(crate) struct Rule {
     #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
     silent: Option<Silent>,
     /// The minimum time between two actions
-    #[arg(long, value_name = "DURATION", value_parser = seconds, default_value = "0s")]
-    gap: u64,
+    #[arg(long, value_name = "DURATION", value_parser = seconds)]
+    gap: Option<u64>,
+    /// Start afresh, and forget the parts of a stored rule that you do not name
+    #[arg(long)]
+    replace: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 struct Days(Vec<Weekday>);
 
 impl Rule {
-    pub(super) fn is_only_a_name(&self) -> bool {
-        self.series.is_empty() && self.at.is_none() && self.on.is_empty()
-    }
-
-    pub(super) async fn whole(self, remote: &Remote) -> Result<AutomationRule> {
-        let Self { above, below, release, until, .. } = self;
-        let lacks = |flags| Error::invalid(format!("automation: is incomplete; give {flags}"));
-        let mut series = self.series.into_iter();
-        let when = match (series.next(), self.at, self.need) {
-            (Some(series), ..) if above.or(below).or(release).is_none() => When::Change { series },
-            (Some(series), ..) => When::Limit { series, above, below, release },
-            (_, Some(at), _) => When::Time { at, until },
-            (.., need) => {
-                When::Problem { id: need.ok_or_else(|| lacks("--series, --at or --need"))? }
-            }
+    pub(super) async fn edit(self, remote: &Remote) -> Result<RuleEdit> {
+        let (above, below) = self.is.map_or((self.above, self.below), SensorState::limits);
+        let when = Patch::<()>::default()
+            .with("kind", self.need.is_some().then_some("need"))
+            .with("id", self.need)
+            .with("series", self.series.first())
+            .with("above", above)
+            .with("below", below)
+            .with("release", self.release)
+            .with("at", self.at)
+            .with("until", self.until);
+        let is_new = async || {
+            self.replace
+                || remote
+                    .send(AUTOMATION_SHOW, &NameInput { name: self.name.clone() })
+                    .await
+                    .is_err()
         };
-        let zone = self
-            .zone
-            .map_or_else(|| Zone::of_machine().map(|it| it.name.unwrap_or(it.rule)), Ok)?;
-        let mut conditions = self.only_if.into_iter();
-        let mut on = resolve(remote, self.on).await?.into_iter();
-        let mut off = resolve(remote, self.off).await?.into_iter();
-        Ok(AutomationRule {
-            name: self.name,
-            when,
-            also_series: series.collect(),
-            all: self.all,
-            crossing: self.crossing,
-            for_seconds: self.lasting,
-            stay_seconds: self.stay,
-            only_between: self.between,
-            days: self.days.map(|days| days.0).unwrap_or_default(),
-            only_if: conditions.next(),
-            also_if: conditions.collect(),
-            zone: Some(zone),
-            place: self.place,
-            on: on.next().ok_or_else(|| lacks("--on ACTION"))?,
-            also_on: on.collect(),
-            off: off.next(),
-            also_off: off.collect(),
-            silent: self.silent,
-            gap_seconds: self.gap,
-        })
+        // A stored rule keeps its zone, wherever it is changed from.
+        let zone = match self.zone {
+            None if is_new().await => {
+                Some(Zone::of_machine().map(|it| it.name.unwrap_or(it.rule))?)
+            }
+            zone => zone,
+        };
+        let mut patch = Patch::default()
+            .with("when", Some(when).filter(|when| !when.is_empty()))
+            .with("also_series", self.series.get(1..))
+            .with("all", self.all.then_some(true))
+            .with("crossing", self.crossing.then_some(true))
+            .with("for_seconds", self.lasting)
+            .with("stay_seconds", self.stay)
+            .with("only_between", self.between)
+            .with("days", self.days.map(|days| days.0))
+            .with("zone", zone)
+            .with("place", self.place)
+            .with("silent", self.silent)
+            .with("gap_seconds", self.gap);
+        patch = with_list(patch, ["only_if", "also_if"], &self.only_if);
+        patch = with_list(patch, ["on", "also_on"], &resolve(remote, self.on).await?);
+        patch = with_list(patch, ["off", "also_off"], &resolve(remote, self.off).await?);
+        Ok(RuleEdit { name: self.name, edit: Edit::new(patch, self.replace) })
     }
+}
+
+/// Adds a list that a rule keeps in two fields: its first item, and the rest.
+fn with_list(
+    patch: Patch<AutomationRule>,
+    [first, rest]: [&str; 2],
+    items: &[impl Serialize],
+) -> Patch<AutomationRule> {
+    patch.with(first, items.first()).with(rest, items.get(1..))
+}
+
+/// The topics to which the actions of `edit` publish.
+pub(super) fn topics(edit: &RuleEdit) -> Vec<&str> {
+    let fields = ["on", "also_on", "off", "also_off"].map(|field| edit.edit.patch.get(field));
+    let actions = fields.into_iter().flatten().flat_map(|field| match field {
+        Value::Array(actions) => actions.as_slice(),
+        action => std::slice::from_ref(action),
+    });
+    actions.filter_map(|action| action["input"]["topic"].as_str()).collect()
 }
 
 async fn resolve(remote: &Remote, typed: Vec<TypedAction>) -> Result<Vec<Action>> {
@@ -150,7 +179,9 @@ fn condition(text: &str) -> Result<Condition, &'static str> {
     let (series, above, below) = match text.split_whitespace().collect::<Vec<_>>()[..] {
         [series, "above", limit] => (series, Some(number(limit)?), None),
         [series, "below", limit] => (series, None, Some(number(limit)?)),
-        _ => return Err("write it like 'cellar/dht22/temperature above 10'"),
+        [series, "is", "on"] => (series, Some(SensorState::LIMIT), None),
+        [series, "is", "off"] => (series, None, Some(SensorState::LIMIT)),
+        _ => return Err("write it like 'cellar/dht22/temperature above 10' or 'hall/door is off'"),
     };
     Ok(Condition { series: series.into(), above, below })
 }

@@ -4,7 +4,7 @@ use super::{blocking, here, tools};
 use crate::{prelude::*, values::unless_missing};
 use althing_client::shell_word;
 use althing_packaging::Project;
-use althing_protocol::{parser_words, text_of};
+use althing_protocol::text_of;
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -25,13 +25,13 @@ pub(super) fn permission(project: &Project) -> Result<Option<String>> {
     let path = project.dir().join(PERMISSIONS);
     let Some(bytes) = unless_missing(&path, fs::read(&path))? else { return Ok(None) };
     let file = path.display().to_string();
-    let section = section(project.name(), &text_of(&file, bytes)?);
+    let section = section(project.name(), &text_of(&file, &bytes)?);
     section.map(Some).map_err(|reason| Error::invalid(format!("{file}: {reason}")))
 }
 
 /// Validates `text` and strips comment lines. Owners copy the result, so it must not grant anything to other plugins.
 fn section(name: &str, text: &str) -> Result<String, String> {
-    let file: Table = toml::from_str(text).map_err(|error| parser_words(text, error))?;
+    let file: Table = toml::from_str(text).map_err(|error| error.to_string())?;
     let plugins = file.get("plugins").and_then(toml::Value::as_table);
     let is_own = |all: &Table| all.len() == 1 && all.get(name).is_some_and(toml::Value::is_table);
     if file.len() > 1 || !plugins.is_some_and(is_own) {

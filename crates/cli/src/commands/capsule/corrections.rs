@@ -1,6 +1,7 @@
 //! Exports corrected dates as XMP files, which an import and other photo programs read.
 
 use super::select::{Item, Selected};
+use crate::values::read_within;
 use crate::{prelude::*, values::file_error};
 use althing_capsules::path;
 use althing_media::{
@@ -29,7 +30,7 @@ pub(super) struct Corrections {
 impl Corrections {
     pub(super) async fn of(remote: &Remote, selected: &Selected) -> Result<Self> {
         let mut corrections = Self::default();
-        // The first releases lack these operations, and have no corrections.
+        // A file that has left its path since it was selected has no correction to export.
         none_if(&[Kind::NotFound], corrections.fetch(remote, selected).await)?;
         Ok(corrections)
     }
@@ -158,9 +159,14 @@ fn is_from_xmp(item: &MediaItem) -> bool {
     item.taken_detail == Some(DateDetail::Xmp)
 }
 
+/// Far more than an export writes into one file.
+const EXPORTED_BYTES_MAX: usize = 1 << 20;
+
 /// Whether an export wrote `file`, and no program has added to it.
 fn is_exported(file: &Path) -> bool {
-    file.is_file() && fs::read(file).is_ok_and(|bytes| ExportedXmp::parse(&bytes).is_some())
+    file.is_file()
+        && read_within(file, EXPORTED_BYTES_MAX)
+            .is_ok_and(|bytes| ExportedXmp::parse(&bytes).is_some())
 }
 
 fn write(file: &Path, correction: &MediaItem, picture: &Path) -> io::Result<()> {

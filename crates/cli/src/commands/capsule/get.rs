@@ -6,20 +6,25 @@ use super::{
     select::{Item, Selected, name, placed, select},
     sink,
 };
-use crate::{commands::confirm, prelude::*, values::file_error};
+use crate::{
+    commands::confirm,
+    local_files::{Writer, inside},
+    prelude::*,
+    values::file_error,
+};
 use althing_client::Download;
 use std::{
     fs,
-    io::{IsTerminal as _, stdin, stdout},
+    io::{IsTerminal as _, stdout},
     path::{Path, PathBuf},
-    time::{Duration, UNIX_EPOCH},
 };
 
 /// Read a file or a folder, through the transforms of its policy
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A file appears whole or not at all, and replaces a file of the same name. In a terminal, the command
-asks first if that file is newer. On stdout, only the exit code says whether the bytes are complete.
+A file appears whole or not at all, and replaces a file of the same name. If that file is newer,
+the command asks first, and a script needs --yes. On stdout, only the exit code says whether the
+bytes are complete.
 
 A file gets back the modification time that was uploaded with it. The corrected date of a.jpg is
 written beside it, as a.jpg.xmp.
@@ -61,14 +66,14 @@ fn range(text: &str) -> Result<String, &'static str> {
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
     let selected = select(&remote, &args.path).await?;
-    if !args.yes && args.file != "-" && stdin().is_terminal() {
+    if !args.yes && args.file != "-" {
         confirm_replacing(args, &selected)?;
     }
     let corrections = match args.file == "-" {
         true => Corrections::default(),
         false => Corrections::of(&remote, &selected).await?,
     };
-    let get = Get { context, args, remote, corrections };
+    let get = Get { context, args, remote, corrections, writer: Writer::default() };
     let all = async {
         match selected {
             Selected::One(item) if args.file == "-" => get.print(&item).await,
@@ -108,10 +113,9 @@ fn confirm_replacing(args: &Args, selected: &Selected) -> Outcome {
     confirm(false, &question)
 }
 
-/// Whether `file` is newer than `item` and differs from it. The mtime alone would also match earlier downloads.
+/// Whether `file` is newer than `item` and differs from it.
 fn has_newer_content(file: &Path, item: &Item) -> bool {
-    let stored = UNIX_EPOCH + Duration::from_micros(item.modified_us);
-    let is_newer = |it: fs::Metadata| it.is_file() && it.modified().is_ok_and(|at| at > stored);
+    let is_newer = |it: fs::Metadata| it.is_file() && it.modified().is_ok_and(|at| at > item.time);
     let hash = || {
         let mut hasher = blake3::Hasher::new();
         Some(*hasher.update_reader(fs::File::open(file).ok()?).ok()?.finalize().as_bytes())
@@ -124,6 +128,7 @@ struct Get<'a> {
     args: &'a Args,
     remote: Remote,
     corrections: Corrections,
+    writer: Writer,
 }
 
 impl Get<'_> {
@@ -160,7 +165,7 @@ impl Get<'_> {
         file: &Path,
         progress: &Progress,
     ) -> Result<u64> {
-        let bytes = sink::to_file(download, file, item.file_time, progress).await?;
+        let bytes = sink::to_file(download, &self.writer, file, item.time, progress).await?;
         self.corrections.export(item, file)?;
         Ok(bytes)
     }
@@ -173,10 +178,10 @@ impl Get<'_> {
         let all = batch.run("fetched", vec![download], async |download, progress| {
             let bytes = if self.args.file.ends_with('/') || target.is_dir() {
                 fs::create_dir_all(target).map_err(|error| file_error(target, &error))?;
-                self.save(item, download, &sink::inside(target, name(&item.path))?, progress)
-                    .await?
+                self.save(item, download, &inside(target, name(&item.path))?, progress).await?
             } else {
-                let bytes = sink::to_named(download, target, item.file_time, progress).await?;
+                let bytes =
+                    sink::to_named(download, &self.writer, target, item.time, progress).await?;
                 self.corrections.export(item, target)?;
                 bytes
             };
@@ -210,7 +215,7 @@ impl Get<'_> {
         let all = batch.run("fetched", jobs, async |item, progress| {
             check_is_no_folder(item, items)?;
             let below = item.path.strip_prefix(folder).unwrap_or(&item.path);
-            let file = sink::inside(Path::new(&root), below).map_err(|e| naming(&item.path, e))?;
+            let file = inside(Path::new(&root), below).map_err(|e| naming(&item.path, e))?;
             let bytes = match item.path.ends_with('/') {
                 true => 0,
                 false => self.save(item, self.open(item).await?, &file, progress).await?,

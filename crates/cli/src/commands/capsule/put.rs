@@ -12,14 +12,13 @@ use crate::{
     values::file_error,
 };
 use althing_capsules::{
-    Attributes, FilePath,
+    Attributes, FilePath, FileTime,
     api::{CAPSULE_PUT, CameraPutInput, PutInput},
     camera::CameraFolder,
     path,
 };
 use althing_client::{Bytes, Upload};
 use althing_ingest::camera_folders;
-use althing_media::MediaKind;
 use althing_protocol::Hash;
 use glob::{MatchOptions, Pattern};
 use std::{
@@ -204,13 +203,12 @@ async fn deliver(remote: &Remote, input: CameraPutInput) -> Result<Ended> {
     Ok(Ended::Done(Done { bytes, index: delivered.change.index }))
 }
 
-/// Adds the file's mtime to `attributes`, since scans have no embedded date. Returns `None` unless it is a photo or
-/// video.
+/// Adds the file's own time to `attributes`. Returns `None` for a pipe, or if the metadata has no room for it.
 fn with_file_time(attributes: &Attributes, job: &Job) -> Option<Attributes> {
-    let is_stored_media = job.bytes.is_some() && MediaKind::of_name(&job.path).is_some();
-    let seconds = fs::metadata(job.file.as_ref().filter(|_| is_stored_media)?).ok()?.mtime();
+    let file = job.file.as_ref().filter(|_| job.bytes.is_some())?;
+    let (name, value) = FileTime::from_seconds(fs::metadata(file).ok()?.mtime())?.field();
     let mut attributes = attributes.clone();
-    attributes.metadata.entry("mtime".into()).or_insert_with(|| seconds.to_string());
+    attributes.metadata.entry(name).or_insert(value);
     attributes.check().is_ok().then_some(attributes)
 }
 

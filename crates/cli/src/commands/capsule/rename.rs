@@ -8,10 +8,9 @@ use super::{
 };
 use crate::{commands::private::slips, prelude::*};
 use althing_capsules::{
-    api::{CAPSULE_MOVE, CopyInput, SHARE_LIST, ShareListInput},
+    api::{SHARE_LIST, ShareListInput},
     path::composed,
 };
-use althing_protocol::Cause;
 use althing_vdfs::api::{
     CheckMoveInput, MoveCheck, MoveFailure, MoveInput, Route, VDFS_CHECK_MOVE, VDFS_MOVE_FILES,
 };
@@ -34,12 +33,7 @@ pub(super) async fn run(context: &Context, args: &MoveArgs) -> Outcome {
     let remote = context.patient_remote().await?;
     let route = route(&remote, &args.paths).await?;
     let asked = CheckMoveInput { moves: vec![route.clone()] };
-    let check = match remote.send(VDFS_CHECK_MOVE, &asked).await {
-        Err(error) if error.is(Cause::UnknownOperation) => {
-            return on_older_node(&remote, route, args).await;
-        }
-        check => check?,
-    };
+    let check = remote.send(VDFS_CHECK_MOVE, &asked).await?;
     // The notes are about the old paths, so they are collected first.
     let mut notes = notes(&remote, &route, &check).await;
     let links = links_within(&remote, &route.from).await.unwrap_or_default();
@@ -151,20 +145,4 @@ async fn losing_access(remote: &Remote, Route { from, to }: &Route) -> Result<Ve
     let links = remote.send(SHARE_LIST, &ShareListInput { path: "/".into() }).await?.links;
     let guests = Vec::from_iter(links.into_iter().filter_map(|link| link.token));
     left_behind(remote, from, to, &guests).await
-}
-
-/// An older node moves single files, but cannot tell who would see a folder.
-async fn on_older_node(remote: &Remote, route: Route, args: &MoveArgs) -> Outcome {
-    if route.is_folder() {
-        let message = "this command line is newer than the node, which does not check who would see a moved \
-                       folder; restart the node with the new binary, or use the `althing` that the node runs";
-        return Err(Error::conflict(message).into());
-    }
-    let Route { from, to } = route;
-    let bytes = stat(remote, &from).await?.capsule.size;
-    let input = CopyInput { from, to, if_revision: (!args.replace).then_some(0), sign: false };
-    let work = async |input, _: &_| {
-        Ok(Done { bytes, index: remote.transact(CAPSULE_MOVE, &input).await? })
-    };
-    Batch::new(remote.out, Some(bytes)).run("moved", vec![input], work).await
 }

@@ -2,11 +2,11 @@
 
 use crate::prelude::*;
 use althing_capsules::{
-    Capsule, FolderPath,
+    Capsule, FileTime, FolderPath,
     api::{CAPSULE_LIST, CAPSULE_STAT, ListInput, Stat, StatInput},
     limits::PAGE_ITEMS_MAX,
 };
-use althing_media::{MediaKind, file_time};
+use althing_media::MediaKind;
 use althing_protocol::Hash;
 use std::time::SystemTime;
 
@@ -14,9 +14,8 @@ use std::time::SystemTime;
 pub(crate) struct Item {
     pub path: String,
     pub size: u64,
-    pub modified_us: u64,
-    /// The modification time before the upload, if the uploader sent it.
-    pub file_time: Option<SystemTime>,
+    /// The file's own time, or else that of its upload.
+    pub time: SystemTime,
     pub is_media: bool,
     pub revision: u64,
     /// BLAKE3 hash of the original, if the caller has permission to see it.
@@ -34,12 +33,11 @@ impl From<Capsule> for Item {
         let read_size = result.map(|result| result.size);
         let hash = hash.and_then(|hash| hash.parse().ok());
         Self {
-            file_time: file_time(&capsule.metadata).map(SystemTime::from),
+            time: FileTime::or_upload(&capsule.metadata, modified_us),
             is_media: MediaKind::of(&path, &capsule.content_type).is_some(),
             path,
             revision: capsule.revision,
             size,
-            modified_us,
             hash,
             read_size,
             is_transformed: !transforms.is_empty(),

@@ -1,13 +1,16 @@
 //! Local destinations for a download.
 
 use super::batch::Progress;
-use crate::{prelude::*, values::file_error};
+use crate::{
+    local_files::{Writer, refused},
+    prelude::*,
+};
 use althing_client::Download;
 use std::{
-    fs::{self, Permissions},
+    fs,
     io::{self, Write as _},
-    os::{fd::AsFd as _, unix::fs::PermissionsExt as _},
-    path::{Path, PathBuf},
+    os::fd::AsFd as _,
+    path::Path,
     time::SystemTime,
 };
 use tokio::{fs::File, io::AsyncWriteExt as _};
@@ -45,47 +48,37 @@ pub(super) async fn to_stdout(download: Download<'_>, progress: &Progress) -> Ou
 /// Writes to a file named by the user, which may be a link, a pipe or a device. Returns the number of bytes.
 pub(super) async fn to_named(
     download: Download<'_>,
+    writer: &Writer,
     path: &Path,
-    modified: Option<SystemTime>,
+    time: SystemTime,
     progress: &Progress,
 ) -> Result<u64> {
-    let failed = |error| file_error(path, &error);
+    let failed = refused(path);
     match fs::metadata(path) {
         Ok(found) if found.is_file() => {
-            to_file(download, &path.canonicalize().map_err(failed)?, modified, progress).await
+            to_file(download, writer, &path.canonicalize().map_err(failed)?, time, progress).await
         }
         Ok(_) => {
-            copy(download, &mut File::create(path).await.map_err(failed)?, progress, failed).await
+            copy(download, &mut File::create(path).await.map_err(&failed)?, progress, failed).await
         }
-        Err(_) => to_file(download, path, modified, progress).await,
+        Err(_) => to_file(download, writer, path, time, progress).await,
     }
 }
 
-/// Atomically creates or replaces the file at `path`. Returns the number of bytes.
+/// Creates or replaces the file at `path`. Returns the number of bytes.
 pub(super) async fn to_file(
     download: Download<'_>,
+    writer: &Writer,
     path: &Path,
-    modified: Option<SystemTime>,
+    time: SystemTime,
     progress: &Progress,
 ) -> Result<u64> {
-    let failed = |error| file_error(path, &error);
-    // Preserve the mode of an existing file, so that it stays private.
-    let old = fs::symlink_metadata(path).ok().filter(fs::Metadata::is_file);
-    let mode = old.map_or(0o666, |old| old.permissions().mode() & 0o777);
-    let temporary = tempfile::Builder::new()
-        .prefix(".althing-")
-        .permissions(Permissions::from_mode(mode))
-        .tempfile_in(path.parent().unwrap_or(Path::new(".")));
-    let (file, temporary) = temporary.map_err(failed)?.into_parts();
-    let mut file = File::from_std(file);
-    let bytes = copy(download, &mut file, progress, failed).await?;
+    let failed = refused(path);
+    let unfinished = writer.begin(path)?;
+    let mut file = File::from_std(unfinished.file().try_clone().map_err(&failed)?);
+    let bytes = copy(download, &mut file, progress, &failed).await?;
     file.sync_data().await.map_err(failed)?;
-    if let Some(modified) = modified {
-        // Some network file systems refuse to set times, which is no reason to discard the download.
-        _ = file.into_std().await.set_modified(modified);
-    }
-    temporary.persist(path).map_err(|error| failed(error.error))?;
-    Ok(bytes)
+    unfinished.finish(time).map(|()| bytes)
 }
 
 async fn copy<E: From<Error>>(
@@ -102,42 +95,4 @@ async fn copy<E: From<Error>>(
     }
     file.flush().await.map_err(failed)?;
     Ok(bytes)
-}
-
-/// Creates the parent folders of `below` in `root`, and returns the file's path, which is never outside `root`.
-pub(crate) fn inside(root: &Path, below: &str) -> Result<PathBuf> {
-    if below.split_terminator('/').any(|part| matches!(part, "" | "." | "..")) {
-        return Err(Error::invalid(
-            "part of the path is not a valid file name; get this file by itself",
-        ));
-    }
-    for (end, _) in below.match_indices('/') {
-        let folder = root.join(&below[..end]);
-        match fs::symlink_metadata(&folder) {
-            Ok(found) if found.is_dir() => {}
-            Ok(_) => {
-                return Err(Error::conflict(format!(
-                    "{folder:?}: is a file or a link, not a folder; move it away"
-                )));
-            }
-            Err(_) => fs::create_dir(&folder).map_err(|error| file_error(&folder, &error))?,
-        }
-    }
-    Ok(root.join(below))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn path_traversal_is_rejected() {
-        let root = tempfile::tempdir().unwrap();
-        for below in ["..", "../a", "a/../../b", "/a", "/", "a//b", "a//", "./a"] {
-            assert!(inside(root.path(), below).is_err(), "{below}");
-        }
-        for below in ["", "a/", "a/b", "..a", "é +%"] {
-            assert_eq!(inside(root.path(), below), Ok(root.path().join(below)));
-        }
-    }
 }

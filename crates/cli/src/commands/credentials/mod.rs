@@ -5,6 +5,7 @@ mod loopback;
 pub(super) mod secret;
 
 use crate::{commands::word, prelude::*};
+use althing_operations::edit::{Edit, Patch};
 use althing_outbound::credentials::{
     Credential, CredentialKind, CredentialList, CredentialState,
     api::{
@@ -25,7 +26,7 @@ Examples:
   althing credentials connect work                               logs in again with a browser
   althing credentials list")]
 pub(crate) enum Command {
-    /// Store or replace a secret, which comes from a prompt, from stdin or from a file
+    /// Store a secret from a prompt, stdin or a file; a stored credential keeps its settings
     Store(Store),
     /// Connect an account with OAuth 2: you log in with a browser, and the nodes keep the tokens fresh
     Connect(connect::Args),
@@ -52,13 +53,13 @@ pub(crate) struct Store {
     #[arg(long = "for", value_name = "ADDRESS")]
     receivers: Vec<String>,
     /// The user name for the password
-    #[arg(long, requires = "receivers", conflicts_with_all = ["api_key", "header"])]
+    #[arg(long, conflicts_with_all = ["api_key", "header"])]
     user: Option<String>,
     /// The secret is an API key, which is sent as `Authorization: Bearer KEY`
-    #[arg(long, requires = "receivers")]
+    #[arg(long)]
     api_key: bool,
     /// The secret is an API key, which is sent unchanged in this header
-    #[arg(long, value_name = "NAME", requires = "receivers")]
+    #[arg(long, value_name = "NAME")]
     header: Option<String>,
     /// The service behind the webhook: ntfy, gotify, discord or slack [default: it accepts JSON]
     #[arg(long, value_name = "SERVICE", conflicts_with = "receivers")]
@@ -67,6 +68,12 @@ pub(crate) struct Store {
     /// Read the secret from this file
     #[arg(long)]
     file: Option<String>,
+    /// Change only the settings that you name, and keep the stored secret
+    #[arg(long, conflicts_with_all = ["file", "replace"])]
+    keep_secret: bool,
+    /// Store another credential under this name, and forget the settings that you do not name
+    #[arg(long)]
+    replace: bool,
     /// Captures a secret passed by mistake, so that clap's error does not echo it
     #[arg(hide = true)]
     surplus: Vec<String>,
@@ -96,26 +103,54 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn store(context: &Context, args: Store) -> Outcome {
-    let Store { name, receivers, user, api_key, header, format, file, surplus } = args;
+    let Store {
+        name,
+        receivers,
+        user,
+        api_key,
+        header,
+        format,
+        file,
+        keep_secret,
+        replace,
+        surplus,
+    } = args;
     if !surplus.is_empty() {
         let refusal = "secret: other users can see a command line; leave the secret out, and \
                        type it at the prompt";
         return Err(Error::invalid(refusal).into());
     }
     let remote = context.remote().await?;
-    let is_key = api_key || header.is_some();
-    let is_password = !is_key && !receivers.is_empty();
-    let secret = match (is_key, is_password) {
-        (true, _) => secret::read(file, "API key")?.trim().to_owned(),
-        (_, true) => secret::read(file, "Password")?,
-        _ => secret::read(file, "Address of the webhook")?,
+    let stored = list(&remote).await.ok().filter(|_| !replace).and_then(|list| {
+        list.credentials.iter().find(|credential| credential.name == name).map(|it| it.kind)
+    });
+    let kind = match stored {
+        _ if api_key || header.is_some() => CredentialKind::ApiKey,
+        Some(kind) if kind != CredentialKind::Unreadable => kind,
+        _ if receivers.is_empty() => CredentialKind::Webhook,
+        _ => CredentialKind::Password,
     };
-    if is_password && secret.trim() != secret {
-        context.out.note("the password begins or ends with a space, which is stored too");
-    }
-    let usual = StoreInput::default();
-    let input = StoreInput { name, secret, receivers, user, api_key, header, format, ..usual };
+    let secret = (!keep_secret).then(|| read_secret(context, kind, file)).transpose()?;
+    let patch = Patch::default()
+        .with("receivers", Some(receivers).filter(|receivers| !receivers.is_empty()))
+        .with("user", user)
+        .with("api_key", api_key.then_some(true))
+        .with("header", header)
+        .with("format", format);
+    let input = StoreInput { name, secret, edit: Edit::new(patch, replace), sign: false };
     show_done(context, &input.name, remote.transact(CREDENTIALS_STORE, &input).await?, "stored")
+}
+
+fn read_secret(context: &Context, kind: CredentialKind, file: Option<String>) -> Result<String> {
+    match kind {
+        CredentialKind::ApiKey => Ok(secret::read(file, "API key")?.trim().to_owned()),
+        CredentialKind::Webhook => secret::read(file, "Address of the webhook"),
+        _ => secret::read(file, "Password").inspect(|password| {
+            if password.trim() != password {
+                context.out.note("the password begins or ends with a space, which is stored too");
+            }
+        }),
+    }
 }
 
 async fn list(remote: &Remote) -> Result<Answer<CredentialList>> {

@@ -9,8 +9,12 @@ use althing_context::zone::Zone;
 use althing_node::api::realm::{JOBS_SCHEDULES, Nothing};
 use althing_operations::{
     api::{JOBS_SCHEDULE, JOBS_UNSCHEDULE},
-    jobs::{JobState, Missed, NameInput, Overlap, ScheduleInput, ShownSchedule},
+    edit::{Edit, Patch},
+    jobs::{
+        JobSchedule, JobState, JobWork, Missed, NameInput, Overlap, ScheduleInput, ShownSchedule,
+    },
 };
+use std::{collections::BTreeSet, time::Duration};
 
 /// Submit a job at fixed times, as cron does
 #[derive(Debug, clap::Subcommand)]
@@ -18,10 +22,11 @@ use althing_operations::{
 Examples:
   althing job schedule set nightly '30 2 * * *' backup --zone Europe/Berlin
   althing job schedule set meter '*/15 * * * *' read-meter --missed none
+  althing job schedule set nightly --priority 5
   althing job schedule list
   althing job schedule rm nightly")]
 pub(crate) enum Command {
-    /// Create a schedule, or replace the schedule of the same name
+    /// Create a schedule, or change the given options of one
     Set(Box<Set>),
     /// List the schedules
     #[command(visible_alias = "ls")]
@@ -40,11 +45,12 @@ pub(crate) enum Command {
 }
 
 #[derive(Debug, clap::Args)]
+#[command(mut_args(|arg| if arg.get_id() == "job_type" { arg.required(false) } else { arg }))]
 pub(crate) struct Set {
     /// Name of the schedule
     name: String,
     /// Minute, hour, day, month and weekday in quotes, like '30 2 * * mon-fri'; or @daily
-    cron: String,
+    cron: Option<String>,
     #[command(flatten)]
     work: Work,
     #[command(flatten)]
@@ -52,12 +58,15 @@ pub(crate) struct Set {
     /// A time zone like Europe/Berlin, or its POSIX rule [default: the zone of this machine]
     #[arg(long)]
     zone: Option<String>,
-    /// Which jobs to submit for firings that were missed while the realm was down
-    #[arg(long, default_value = "one", value_parser = one_of::<Missed>(["one", "all", "none"]))]
-    missed: Missed,
-    /// What to do with a firing while the previous job is still open
-    #[arg(long, default_value = "skip", value_parser = one_of::<Overlap>(["skip", "queue", "allow"]))]
-    overlap: Overlap,
+    /// Which jobs to submit for firings that were missed while the realm was down [default: one]
+    #[arg(long, value_parser = one_of::<Missed>(["one", "all", "none"]))]
+    missed: Option<Missed>,
+    /// What to do with a firing while the previous job is still open [default: skip]
+    #[arg(long, value_parser = one_of::<Overlap>(["skip", "queue", "allow"]))]
+    overlap: Option<Overlap>,
+    /// Start afresh: the options that you omit get their defaults
+    #[arg(long)]
+    replace: bool,
 }
 
 pub(super) async fn run(context: &Context, command: Command) -> Outcome {
@@ -80,35 +89,83 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn set(remote: &Remote, args: Set) -> Outcome {
-    let zone = args.zone.as_deref().map_or_else(Zone::of_machine, Zone::of_flag)?;
-    if zone.is_irregular {
+    // Whoever may set a schedule need not be allowed to read it.
+    let former = none_if(&[Kind::NotFound, Kind::Denied], find(remote, &args.name).await)?;
+    let kept = former.as_ref().filter(|_| !args.replace);
+    let zone = match (&args.zone, kept) {
+        (Some(flag), _) => Some(Zone::of_flag(flag)?),
+        (None, None) => Some(Zone::of_machine()?),
+        (None, Some(_)) => None,
+    };
+    if let Some(Zone { is_irregular: true, rule, .. }) = &zone {
         remote.out.note(&format!(
             "this zone has clock changes that no POSIX rule can express; the schedule follows \
-             {} only",
-            zone.rule
+             {rule} only"
         ));
     }
     let mut work = args.work.read(&args.files)?;
+    if let Some(kept) = kept {
+        args.work.complete(&mut work, &kept.work);
+    }
+    if work.job_type.is_empty() {
+        return Err(Error::invalid(format!(
+            "schedule {:?}: is new or starts afresh, so it needs CRON and TYPE; `althing job schedule list` shows the \
+             existing ones",
+            args.name
+        ))
+        .into());
+    }
     args.work.check(remote, &mut work).await?;
     args.work.wasi.add_inputs(remote, &mut work).await?;
-    let Set { name, cron, missed, overlap, .. } = args;
-    let (zone, zone_name) = (Some(zone.rule), zone.name);
-    let input = ScheduleInput { name, cron, zone, zone_name, missed, overlap, work };
-    let former = find(remote, &input.name).await.ok();
-    let set = remote.send(JOBS_SCHEDULE, &input).await?;
-    // Query for the upcoming firings, which the `set` response omits. The caller may lack permission for this.
-    let schedule = find(remote, &input.name).await.unwrap_or(set);
-    if let Some(former) = former {
-        remote.out.note(&replaced(&former, &schedule));
+    let patch = patch_of(work, kept.is_some())
+        .with("cron", args.cron.as_ref())
+        .with("zone", zone.as_ref().map(|zone| &zone.rule))
+        .with("zone_name", zone.and_then(|zone| zone.name))
+        .with("missed", args.missed)
+        .with("overlap", args.overlap);
+    // `complete` has copied from the schedule as it was.
+    let revision = kept.map(|kept| kept.revision.clone());
+    let edit = Edit { patch, replace: args.replace, revision };
+    let set = remote.send(JOBS_SCHEDULE, &ScheduleInput { name: args.name, edit }).await?;
+    // Only the query has the later firings.
+    let schedule = find(remote, &set.name).await.unwrap_or(set);
+    if let Some(former) = former
+        .filter(|former| former.revision != schedule.revision || former.author != schedule.author)
+    {
+        remote.out.note(&changed(&former, &schedule));
     }
     remote.out.show(&schedule, || described(&schedule))
 }
 
-fn replaced(former: &ShownSchedule, new: &ShownSchedule) -> String {
-    let text = format!("replaced schedule {}, which had the times {}", former.name, former.cron);
-    let from = zone(former);
-    let to = zone(new);
-    if from == to { text } else { format!("{text}; the zone changes from {from} to {to}") }
+/// The fields that `work` gives a value. If it `is_complete`, no arguments or inputs mean none, and not the stored ones.
+fn patch_of(work: JobWork, is_complete: bool) -> Patch<JobSchedule> {
+    let given = |items: Vec<String>| Some(items).filter(|items| !items.is_empty());
+    Patch::default()
+        .with("type", Some(work.job_type))
+        .with("arguments", Some(work.arguments).filter(|it| !it.is_empty() || is_complete))
+        .with("inputs", Some(work.inputs).filter(|it| !it.is_empty() || is_complete))
+        .with("places", given(work.places))
+        .with("requires", given(work.requires))
+        .with("attempts", work.attempts)
+        .with("priority", work.priority)
+        .with("backoff_us", work.backoff_us)
+        .with("deadline_in_us", work.deadline_in_us)
+}
+
+fn changed(former: &ShownSchedule, new: &ShownSchedule) -> String {
+    let (from, to) = (settings(former), settings(new));
+    let names = BTreeSet::from_iter(from.iter().chain(&to).map(|(name, _)| *name));
+    let changes = names.into_iter().filter_map(|name| {
+        let [from, to] = [&from, &to].map(|all| {
+            let values = Vec::from_iter(all.iter().filter(|it| it.0 == name).map(|it| &*it.1));
+            if values.is_empty() { "none".to_owned() } else { values.join(", ") }
+        });
+        (from != to).then(|| format!("{name} from {from} to {to}"))
+    });
+    let taken_over = (former.author != new.author)
+        .then(|| "somebody else had set it, and it now runs with your grants".to_owned());
+    let all = Vec::from_iter(changes.chain(taken_over)).join("; ");
+    format!("changed schedule {}: {}", former.name, printable(&all))
 }
 
 async fn find(remote: &Remote, name: &str) -> Result<ShownSchedule> {
@@ -133,7 +190,9 @@ fn listed(schedules: &[ShownSchedule]) -> String {
         .or("no schedules")
 }
 
-fn described(schedule: &ShownSchedule) -> String {
+fn settings(schedule: &ShownSchedule) -> Vec<(&'static str, String)> {
+    let JobWork { attempts, backoff_us, deadline_in_us, .. } = schedule.work;
+    let length = |us| humantime::format_duration(Duration::from_micros(us));
     let mut pairs = vec![
         ("schedule", schedule.name.clone()),
         ("cron", schedule.cron.clone()),
@@ -143,6 +202,17 @@ fn described(schedule: &ShownSchedule) -> String {
         ("overlap", word(schedule.overlap)),
     ];
     pairs.extend(show::work(&schedule.work));
+    pairs.extend([
+        ("attempts", or_blank(attempts)),
+        ("backoff", or_blank(backoff_us.map(length))),
+        ("deadline", or_blank(deadline_in_us.map(length))),
+    ]);
+    pairs.retain(|(_, value)| !value.is_empty());
+    pairs
+}
+
+fn described(schedule: &ShownSchedule) -> String {
+    let mut pairs = settings(schedule);
     pairs.extend([
         ("last job", last_job(schedule)),
         ("skipped", or_blank(schedule.skipped.as_ref())),

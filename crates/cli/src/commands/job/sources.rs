@@ -173,7 +173,7 @@ impl Mapping {
 
     fn key(&self, Source { path, revision }: &Source) -> String {
         let own = json!([self.recipe, self.code.hash, self.group, path, revision]);
-        // Without fixed inputs, the key must stay that of earlier releases, or their jobs would run again.
+        // The realm stores these keys. If their form changed, finished jobs would run again.
         self.fixed.iter().fold(digest(own), |key, one| digest(json!([key, one.path, one.revision])))
     }
 

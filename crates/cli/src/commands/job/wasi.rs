@@ -56,12 +56,18 @@ impl FixedInput {
     }
 }
 
+/// Whether `input` came into `work` through `--with`.
+pub(super) fn is_fixed_input(work: &JobWork, input: &str) -> bool {
+    let fixed = work.arguments.get("with").and_then(Value::as_object);
+    fixed.into_iter().flat_map(Map::keys).any(|path| Path::new(input).starts_with(path))
+}
+
 impl WasiFlags {
     pub(super) fn has_fixed_inputs(&self) -> bool {
         !self.with.is_empty()
     }
 
-    /// Returns the job's arguments for the flags that were given. Older workers refuse even an empty one.
+    /// Returns the job's arguments for the flags that were given.
     pub(super) fn arguments(&self) -> Map<String, Value> {
         let mut arguments = Map::new();
         if !self.env.is_empty() {

@@ -1,10 +1,13 @@
 //! Job definition flags shared by `submit`, `map` and `schedule set`.
 
-use super::{catalogue, duration_us, wasi::WasiFlags};
+use super::{
+    catalogue, duration_us,
+    wasi::{WasiFlags, is_fixed_input},
+};
 use crate::{prelude::*, values::Source};
 use althing_capsules::FilePath;
 use althing_operations::jobs::JobWork;
-use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX, parser_words};
+use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX};
 use serde_json::Map;
 
 /// Size limit for the arguments input, allowing for indentation and two bytes per character.
@@ -13,8 +16,8 @@ const ARGUMENTS_BYTES_MAX: usize = 8 * JOB_SPEC_BYTES_MAX;
 #[derive(Debug, clap::Args)]
 pub(super) struct Work {
     /// A name that `althing job types` lists, or the path of a task package in the realm
-    #[arg(value_name = "TYPE")]
-    job_type: String,
+    #[arg(value_name = "TYPE", required = true)]
+    job_type: Option<String>,
     /// A JSON object: text, @FILE, or @- for stdin
     arguments: Option<Source>,
     /// A label that the worker must have: gpu=yes, 'memory>=8GiB', member=desktop; may be repeated
@@ -69,7 +72,7 @@ impl Work {
             }
         }
         Ok(JobWork {
-            job_type: self.job_type.clone(),
+            job_type: self.job_type.clone().unwrap_or_default(),
             arguments,
             inputs: files
                 .input
@@ -84,6 +87,31 @@ impl Work {
             deadline_in_us: self.deadline,
             ..JobWork::default()
         })
+    }
+
+    /// Adds to `work` the type, arguments and files of `former` that no flag has named. Several flags share the latter
+    /// fields, so one of them alone would replace the others.
+    pub(super) fn complete(&self, work: &mut JobWork, former: &JobWork) {
+        let (fixed, own): (Vec<_>, Vec<_>) =
+            former.inputs.iter().cloned().partition(|input| is_fixed_input(former, input));
+        if self.job_type.is_none() {
+            work.job_type.clone_from(&former.job_type);
+        }
+        if work.inputs.is_empty() {
+            work.inputs = own;
+        }
+        if work.places.is_empty() {
+            work.places.clone_from(&former.places);
+        }
+        if self.arguments.is_some() {
+            return;
+        }
+        for (name, value) in &former.arguments {
+            work.arguments.entry(name).or_insert_with(|| value.clone());
+        }
+        if !self.wasi.has_fixed_inputs() {
+            work.inputs.extend(fixed);
+        }
     }
 
     /// Validates `work` against the catalogue, and defaults its output folder to the job type's.
@@ -119,7 +147,6 @@ pub(super) fn note_no_place(out: Output, work: &JobWork) {
 fn object(source: &Source) -> Result<Map<String, Value>> {
     let text = source.read_text(ARGUMENTS_BYTES_MAX)?;
     let arguments = serde_json::from_str(&text).map_err(|e| {
-        let e = parser_words(&text, e);
         Error::invalid(format!(
             "arguments: are not a JSON object ({e}); write them like '{{\"size\": 256}}', and name \
              files with --input. The command line of a WASI command goes after `--`"

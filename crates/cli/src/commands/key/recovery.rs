@@ -84,13 +84,13 @@ impl PaperKey {
 
     /// Formats the words for display. [`words::read`] accepts this text unchanged.
     pub(crate) fn sheet(&self) -> Result<Zeroizing<String>> {
-        Ok(Zeroizing::new(format!("{ADVICE}\n\n{}\n", *words::sheet(&words::of(&self.0)?))))
+        Ok(Zeroizing::new(format!("{ADVICE}\n\n{}\n", *words::sheet(&recovery::words(&self.0)?))))
     }
 
     /// Adds the key and its words to a command's JSON output.
     pub(crate) fn add_to(&self, document: &mut Value) -> Result<()> {
         document["recovery"] = self.public().to_string().into();
-        document["words"] = words::of(&self.0)?.join(" ").into();
+        document["words"] = recovery::words(&self.0)?.join(" ").into();
         Ok(())
     }
 
@@ -139,7 +139,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     rights::submit(&remote, &grants).await.map_err(not_granted)?;
     let mut lines = vec![format!("The realm's recovery key is now {key}.")];
     if let Some(old) = old {
-        rights::take(&remote, &old).await.map_err(|error| not_revoked(&old, &error))?;
+        super::rights::revoke(&remote, &old).await.map_err(|error| not_revoked(&old, &error))?;
         lines.push(format!("The old key is revoked. {OLD_WORDS}"));
     } else {
         lines.push(

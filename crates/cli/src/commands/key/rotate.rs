@@ -3,14 +3,10 @@
 //! The steps are ordered for crash safety: the new key is saved before it is granted anything, and has all permissions
 //! before the old key loses any. Rerunning the command resumes an interrupted rotation.
 
-use super::founders::Founders;
-use crate::{
-    commands::names::Names,
-    commands::rights::{self, RemovedRights, Rights},
-    prelude::*,
-};
-use althing_client::{Keystore, outbox::Outbox};
-use althing_node::outputs::programs::Program;
+use super::rights;
+use crate::{commands::names::Names, prelude::*};
+use althing_client::{Keystore, generate, outbox::Outbox};
+use althing_node::api::{GRANT_MOVE, MoveRightsInput, RightsRemoved};
 use althing_protocol::PublicKey;
 
 /// Maximum length of the name prefix used for the temporary and retired keys.
@@ -33,42 +29,44 @@ pub(crate) struct Args {
     to: Option<String>,
 }
 
-/// The key being rotated, with the realm's permissions before the rotation.
+/// The key being rotated.
 struct Old<'a> {
+    remote: &'a Remote,
     name: &'a str,
     key: PublicKey,
-    rights: Rights,
-    founders: Founders,
-    programs: Vec<Program>,
 }
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
     let names = Names::of(&remote).await;
-    let old = Old::find(&remote, &args.key, names.key(&args.key)?).await?;
-    let keys = Context::keystore()?;
+    let old = Old { remote: &remote, name: &args.key, key: names.key(&args.key)? };
     let (new, taken, former) = match &args.to {
         Some(to) => {
             let new = names.key(to)?;
-            old.check_successor(&keys, to, &new)?;
-            (new, old.hand_over(&remote, &new).await?, None)
+            let plan = old.plan(&new, rights::held()?).await;
+            old.check_has_rights(&plan.map_err(|error| rights::by_name(&error, &new, to))?)?;
+            (new, old.hand_over(&new).await?, None)
         }
         None => {
+            let keys = Context::keystore()?;
             let successor = old.named("next");
             let former = old.named("former");
-            let new = old.make_successor(&keys, &successor)?;
-            let taken = old.hand_over(&remote, &new).await?;
+            let new = old.make_successor(&keys, &successor).await?;
+            let taken = old.hand_over(&new).await?;
             keys.succeed(old.name, &successor, &former).map_err(unfinished)?;
             (new, taken, Some(former))
         }
     };
     let note = rights::trust_note(&remote, &old.key).await;
     let document = json!({
-        "old": old.key.to_string(), "key": new.to_string(), "former": former, "moved": taken, "note": note,
+        "old": old.key.to_string(), "key": new.to_string(), "former": former, "moved": rights::in_json(&taken), "note": note,
     });
     context.out.show(&document, || {
-        let moved =
-            format!("moved {} from {} to key {new}", taken.in_words(), short(&old.key.to_string()));
+        let moved = format!(
+            "moved {} from {} to key {new}",
+            rights::in_words(&taken),
+            short(&old.key.to_string())
+        );
         let kept = former.map(|former| {
             let name = old.name;
             format!("The new key is called {name}. The old key stays in your keystore as {former}.")
@@ -77,19 +75,15 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     })
 }
 
-impl<'a> Old<'a> {
-    async fn find(remote: &Remote, name: &'a str, key: PublicKey) -> Result<Self> {
-        let rights = Rights::of(remote).await?;
-        if rights.recovery_key() == Some(key) {
-            return Err(Error::invalid(format!(
-                "key {name}: is the recovery key, which belongs on paper; run: althing key recovery \
-                 --replace"
-            )));
-        }
-        let founders = Founders::of(remote, &rights).await?;
-        founders.refuse_keys_of_nodes(name, &key)?;
-        let programs = rights::programs_of(remote, &key).await?;
-        Ok(Self { name, key, rights, founders, programs })
+impl Old<'_> {
+    fn input(&self, new: &PublicKey, held: Vec<String>, sign: bool) -> MoveRightsInput {
+        MoveRightsInput { key: self.key.to_string(), to: new.to_string(), held, sign }
+    }
+
+    /// Asks what a move to `new` would do, so that a refusal comes before any change.
+    async fn plan(&self, new: &PublicKey, held: Vec<String>) -> Result<RightsRemoved> {
+        let plan = self.remote.send(GRANT_MOVE, &self.input(new, held, true)).await;
+        plan.map_err(|error| rights::by_name(&error, &self.key, self.name))
     }
 
     /// Builds a keystore name unique to this rotation.
@@ -98,8 +92,8 @@ impl<'a> Old<'a> {
         format!("{stem}.{part}-{}", short(&self.key.to_string()))
     }
 
-    fn check_has_rights(&self) -> Result<()> {
-        if self.rights.names(&self.key) || !self.programs.is_empty() {
+    fn check_has_rights(&self, plan: &RightsRemoved) -> Result<()> {
+        if !plan.is_empty() {
             return Ok(());
         }
         Err(Error::not_found(format!(
@@ -108,19 +102,10 @@ impl<'a> Old<'a> {
         )))
     }
 
-    fn check_successor(&self, keys: &Keystore, name: &str, new: &PublicKey) -> Result<()> {
-        if *new == self.key {
-            return Err(Error::invalid(format!("--to {name}: is the same key; name another one")));
-        }
-        self.check_has_rights()?;
-        self.founders.refuse_keys_of_nodes(name, new)?;
-        // A successor outside the keystore may not be held by anyone, so require another founder.
-        let is_held = keys.list()?.iter().any(|info| info.public.as_ref() == Ok(new));
-        if is_held { Ok(()) } else { self.founders.keep_one(&self.rights, self.name, &self.key) }
-    }
-
     /// Creates the new key, or reuses the one from an interrupted rotation.
-    fn make_successor(&self, keys: &Keystore, successor: &str) -> Result<PublicKey> {
+    async fn make_successor(&self, keys: &Keystore, successor: &str) -> Result<PublicKey> {
+        let stand_in = generate()?.public();
+        let plan = self.plan(&stand_in, vec![stand_in.to_string()]).await?;
         if keys.show(self.name).ok() != Some(self.key) {
             return Err(Error::not_found(format!(
                 "key {}: is not in your keystore; make the new key on the machine that has the old \
@@ -138,22 +123,17 @@ impl<'a> Old<'a> {
         }
         match keys.show(successor) {
             Err(error) if error.kind == Kind::NotFound => {
-                self.check_has_rights()?;
+                self.check_has_rights(&plan)?;
                 Ok(keys.create(successor)?.public())
             }
             found => found,
         }
     }
 
-    async fn hand_over(&self, remote: &Remote, new: &PublicKey) -> Result<RemovedRights> {
-        let mut instructions = self.rights.copies(&self.key, new);
-        for program in &self.programs {
-            instructions.push(rights::hand_over(program, &self.key, new, true)?);
-        }
-        rights::submit(remote, &instructions).await.map_err(unfinished)?;
-        let taken = rights::take(remote, &self.key).await.map_err(unfinished)?;
-        let programs = self.programs.iter().map(|program| program.program.clone()).collect();
-        Ok(RemovedRights { programs, ..taken })
+    async fn hand_over(&self, new: &PublicKey) -> Result<RightsRemoved> {
+        let input = self.input(new, rights::held()?, self.remote.signs());
+        let ask = async || self.remote.send(GRANT_MOVE, &input).await;
+        rights::until_done(self.remote, ask).await.map_err(unfinished)
     }
 }
 

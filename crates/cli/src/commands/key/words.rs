@@ -1,4 +1,4 @@
-//! Encodes a secret key's seed and a checksum as 24 English BIP-39 words.
+//! Shows and reads the 24 words of a recovery key.
 
 use crate::commands::credentials::secret;
 use althing_protocol::{Error, Result, SecretKey};
@@ -12,13 +12,6 @@ const WORDS_PER_LINE: usize = 4;
 const LETTERS_MIN: usize = 4;
 /// Maximum edit distance for suggesting a word.
 const TYPOS_MAX: usize = 2;
-
-/// Encodes `key` as words.
-pub(super) fn of(key: &SecretKey) -> Result<Vec<&'static str>> {
-    let words = Mnemonic::from_entropy(key.seed().as_slice())
-        .map_err(|error| Error::internal(format!("words of the key: {error}")))?;
-    Ok(words.words().collect())
-}
 
 /// Formats the words as a numbered grid for writing down.
 pub(super) fn sheet(words: &[&str]) -> Zeroizing<String> {
@@ -130,6 +123,7 @@ fn listed(n: usize, typed: &str) -> Result<&'static str, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use althing_backup::recovery;
 
     fn public(text: &str) -> Result<String, String> {
         parse(text).map(|key| key.public().to_string())
@@ -137,7 +131,7 @@ mod tests {
 
     #[test]
     fn the_words_match_bip39() {
-        let words = of(&SecretKey::from_seed(&[0; 32])).unwrap();
+        let words = recovery::words(&SecretKey::from_seed(&[0; 32])).unwrap();
         assert_eq!(words, [vec!["abandon"; 23], vec!["art"]].concat());
     }
 
@@ -145,7 +139,7 @@ mod tests {
     fn all_input_formats_yield_the_same_key() {
         for seed in 0..20 {
             let key = SecretKey::from_seed(blake3::hash(&[seed]).as_bytes());
-            let words = of(&key).unwrap();
+            let words = recovery::words(&key).unwrap();
             let columns =
                 (0..12).map(|n| format!("{}) {}\t{}{}", n + 1, words[n], n + 13, words[n + 12]));
             let short = words.iter().map(|word| word.get(..LETTERS_MIN).unwrap_or(word));

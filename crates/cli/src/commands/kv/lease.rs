@@ -31,7 +31,7 @@ impl Lease {
         Ok((Some(name.clone()), self.fence(name)?))
     }
 
-    /// Adds the lease fields to `input`. They are omitted if there is no lease, for compatibility with older nodes.
+    /// Adds the lease fields to `input`, if there is a lease.
     pub(super) fn add_to(&self, mut input: Value) -> Result<Value> {
         let (Some(name), Some(fields)) = (&self.lease, input.as_object_mut()) else {
             return Ok(input);

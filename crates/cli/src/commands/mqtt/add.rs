@@ -11,22 +11,23 @@ use althing_mqtt::{
     api::{AddInput, Entity, MQTT_ADD, MQTT_DISCOVER},
 };
 use althing_node::api::TitleKind;
-use std::time::Duration;
+use althing_operations::edit::{Edit, Patch};
+use std::{collections::BTreeMap, time::Duration};
 
 /// Record the messages of a topic as the series mqtt-in/DEVICE/NAME
-#[derive(Debug, clap::Args)]
+#[derive(Clone, Debug, clap::Args)]
 pub(super) struct Args {
-    /// The name of the input; an input of this name is replaced
+    /// The name of the input; if it exists, only the settings that you name change
     #[arg(value_name = "DEVICE/NAME")]
     name: String,
     /// One topic, without wildcards; leave it out for a DEVICE that `discover` lists
     topic: Option<String>,
     /// If the messages are JSON: the field with the value, such as AM2301.Temperature
-    #[arg(long, requires = "topic")]
+    #[arg(long)]
     field: Option<String>,
     /// The unit of the values
-    #[arg(long, default_value = "", hide_default_value = true, requires = "topic")]
-    unit: String,
+    #[arg(long)]
+    unit: Option<String>,
     /// Expected message interval; a reading is stale after three intervals [default: 1h for a measurement, else 31d]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     every: Option<Duration>,
@@ -34,13 +35,13 @@ pub(super) struct Args {
     #[arg(long, value_name = "WORD=NUMBER", value_parser = word_and_number)]
     map: Vec<(String, f64)>,
     /// A state is on or off, and each message of a button is a press [default: measurement]
-    #[arg(long, requires = "topic", value_parser = one_of::<InputKind>(["measurement", "state", "button"]))]
+    #[arg(long, value_parser = one_of::<InputKind>(["measurement", "state", "button"]))]
     kind: Option<InputKind>,
     /// A topic where the device reports online/offline or true/false; may be repeated
-    #[arg(long, value_name = "TOPIC", requires = "topic")]
+    #[arg(long, value_name = "TOPIC")]
     availability: Vec<String>,
     /// The command topic, if the input is a switch
-    #[arg(long, value_name = "TOPIC", requires = "topic")]
+    #[arg(long, value_name = "TOPIC")]
     command: Option<String>,
     /// The command that switches it on, or opens it
     #[arg(long, value_name = "PAYLOAD", requires = "command", default_value = "ON")]
@@ -49,11 +50,14 @@ pub(super) struct Args {
     #[arg(long, value_name = "PAYLOAD", requires = "command", default_value = "OFF")]
     command_off: String,
     /// For a sensor that only reports on: how long until it counts as off again
-    #[arg(long, value_name = "DURATION", requires = "topic", value_parser = values::duration)]
+    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     off_delay: Option<Duration>,
     /// The device goes offline between its readings, so only --every decides when it is silent
     #[arg(long, conflicts_with = "topic")]
     sleeps: bool,
+    /// Start afresh, and forget the settings that you do not name
+    #[arg(long, requires = "topic")]
+    replace: bool,
 }
 
 fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
@@ -62,34 +66,33 @@ fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
 }
 
 pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
-    let Some(topic) = args.topic else { return add_announced(remote, args).await };
-    let usual_kind = if args.command.is_some() || args.off_delay.is_some() {
-        InputKind::State
-    } else {
-        InputKind::Measurement
-    };
-    let input = AddInput {
-        name: args.name,
-        topic,
-        field: args.field,
-        unit: args.unit,
-        interval_s: args.every.map(seconds),
-        map: args.map.into_iter().collect(),
-        kind: args.kind.unwrap_or(usual_kind),
-        availability: args.availability.into_iter().map(Availability::at).collect(),
-        command: args.command.map(|topic| Command {
-            topic,
-            on: args.command_on,
-            off: args.command_off,
-        }),
-        off_delay_s: args.off_delay.map(seconds),
-        ..AddInput::default()
-    };
+    let is_recorded = super::inputs(remote).await.contains_key(&args.name);
+    let is_state = args.command.is_some() || args.off_delay.is_some();
+    let Args { command_on: on, command_off: off, .. } = args.clone();
+    let availability: Vec<_> = args.availability.iter().cloned().map(Availability::at).collect();
+    // These describe a topic, which an announced device does by itself.
+    let of_topic = Patch::default()
+        .with("topic", args.topic.as_ref())
+        .with("field", args.field.as_ref())
+        .with("unit", args.unit.as_ref())
+        .with("kind", args.kind.or(is_state.then_some(InputKind::State)))
+        .with("availability", Some(availability).filter(|topics| !topics.is_empty()))
+        .with("command", args.command.clone().map(|topic| Command { topic, on, off }))
+        .with("off_delay_s", args.off_delay.map(seconds));
+    let is_change = is_recorded && !args.sleeps && (args.every.is_some() || !args.map.is_empty());
+    if of_topic.is_empty() && !is_change {
+        return add_announced(remote, args).await;
+    }
+    let patch = of_topic
+        .with("interval_s", args.every.map(seconds))
+        .with("map", Some(BTreeMap::from_iter(args.map)).filter(|map| !map.is_empty()));
+    let input = AddInput { name: args.name, edit: Edit::new(patch, args.replace), sign: false };
     let index = remote.transact(MQTT_ADD, &input).await?;
     remote.out.show(&json!({ "index": index }), || {
         format!(
-            "input {}: added; `althing readings list {NODE}` shows its next message",
-            input.name
+            "input {}: {}; `althing readings list {NODE}` shows its next message",
+            input.name,
+            if is_recorded { "changed" } else { "added" }
         )
     })
 }
@@ -115,7 +118,8 @@ async fn add_announced(remote: &Remote, args: Args) -> Outcome {
             input.availability.clear();
         }
         input.interval_s = args.every.map_or(input.interval_s, seconds);
-        index = Some(remote.transact(MQTT_ADD, &AddInput::of(name.clone(), input)).await?);
+        let input = AddInput { name: name.clone(), edit: Edit::whole(&input.into()), sign: false };
+        index = Some(remote.transact(MQTT_ADD, &input).await?);
         remote.out.say(format!("input {name}: added"))?;
         if let Err(error) = suggest_titles(remote, &name, &entity).await {
             remote.out.note(&format!("{name} keeps its id as its name: {}", error.message));

@@ -25,9 +25,17 @@ pub(in crate::commands) struct Args {
     switch: String,
     /// on or off, or the device's own word for that, like open, close, lock or unlock
     position: String,
-    /// How long the change lasts, like 2h [default: see `althing device show`]
-    #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
-    lasting: Option<u64>,
+    /// How long the change lasts, like 2h, or ever: until you say otherwise [default: see `althing device show`]
+    #[arg(long = "for", value_name = "DURATION|ever", value_parser = lasting)]
+    lasting: Option<Lasting>,
+}
+
+/// A number of seconds. `None` means for ever.
+#[derive(Clone, Copy, Debug)]
+struct Lasting(Option<u64>);
+
+fn lasting(text: &str) -> Result<Lasting, String> {
+    if text == "ever" { Ok(Lasting(None)) } else { seconds(text).map(|it| Lasting(Some(it))) }
 }
 
 pub(in crate::commands) async fn run(remote: &Remote, args: Args) -> Outcome {
@@ -35,15 +43,12 @@ pub(in crate::commands) async fn run(remote: &Remote, args: Args) -> Outcome {
     let switch = find(remote, &inputs, &args.switch).await?;
     let state = switch.position(&args.position)?;
     let Switch { name, command } = switch;
-    if args.lasting.is_some() {
-        remote
-            .send(
-                SWITCH_TURN,
-                &DeviceSwitchInput { name: name.clone(), state, for_seconds: args.lasting },
-            )
-            .await?;
+    if let Some(Lasting(for_seconds)) = args.lasting {
+        let for_ever = for_seconds.is_none();
+        let input = DeviceSwitchInput { name: name.clone(), state, for_seconds, for_ever };
+        remote.send(SWITCH_TURN, &input).await?;
     } else {
-        // A plain publish needs only a grant for the topic, and also works on older nodes.
+        // A plain publish needs only a grant for the topic.
         let payload = command.payload(state.is_on()).to_owned();
         remote
             .send(MQTT_PUBLISH, &PublishInput { topic: command.topic, payload, retain: false })
@@ -71,7 +76,7 @@ pub(in crate::commands) async fn run(remote: &Remote, args: Args) -> Outcome {
         return Err(Error::unavailable(message).into());
     }
     let mut devices =
-        remote.send_if_offered(SWITCH_LIST).await?.into_iter().flat_map(|list| list.devices);
+        remote.send(SWITCH_LIST, &Nothing {}).await.into_iter().flat_map(|list| list.devices);
     if let Some(end) = devices.find(|it| it.name == name).as_ref().and_then(device::end_by_hand) {
         remote.out.note(&format!("this stands {end}"));
     }
@@ -120,7 +125,7 @@ pub(in crate::commands) async fn pick(
     switches: Vec<Switch>,
     typed: &str,
 ) -> Result<Switch> {
-    let titles = titles::all(remote).await?;
+    let titles = titles::all(remote).await;
     let wanted = typed.trim_start_matches(&format!("{NODE}/")).to_lowercase();
     let is_meant = |name: &str| {
         let device = name.split('/').next().unwrap_or(name);

@@ -2,24 +2,35 @@
 
 use super::{Proposal, rule};
 use crate::{commands::capsule::upload, context::Remote, values::Source};
-use althing_capsules::{
-    api::PolicySetInput,
-    path::{IMAGES, rooted},
-};
+use althing_capsules::{api::PolicySetInput, path::IMAGES};
+use althing_operations::edit::Patch;
 use althing_protocol::{Kind, Result, prefix::escape};
 use althing_transforms::{Policy, Transform, limits::IMAGE_BYTES_MAX};
 use std::{collections::BTreeMap, path::Path};
 
 const POLICY_BYTES_MAX: usize = 4 << 20;
 
+/// A policy file. Only its `fields` count; the others have their defaults in `policy`.
+pub(super) struct Written {
+    pub(super) policy: Policy,
+    pub(super) fields: Vec<&'static str>,
+}
+
 impl Proposal {
-    pub(super) fn read(&self) -> Result<Policy> {
+    pub(super) fn read(&self) -> Result<Written> {
         let source = Source::file_or_stdin(&self.file);
-        Policy::parse(&source.read_text(POLICY_BYTES_MAX)?).map_err(|error| error.at(source.name()))
+        let text = source.read_text(POLICY_BYTES_MAX)?;
+        let policy = Policy::parse(&text).map_err(|error| error.at(source.name()))?;
+        Ok(Written { policy, fields: Policy::fields_in(&text) })
     }
 
     /// Uploads the images of `policy`, and returns the input for setting or testing it.
-    pub(super) async fn upload(&self, remote: &Remote, policy: &Policy) -> Result<PolicySetInput> {
+    pub(super) async fn upload(
+        &self,
+        remote: &Remote,
+        written: &Written,
+    ) -> Result<PolicySetInput> {
+        let Written { policy, fields } = written;
         // Read all files first, so that a missing one does not leave orphaned uploads on the node.
         let mut modules = BTreeMap::new();
         for transform in &policy.transform {
@@ -30,9 +41,14 @@ impl Proposal {
         for (image, module) in modules {
             uploads.insert(image.clone(), upload(&remote.client, IMAGES, module).await?.name);
         }
-        let prefix = escape(&self.prefix);
-        let policy = policy.clone();
-        Ok(PolicySetInput { prefix, policy, uploads, sign: remote.signs(), samples_max: None })
+        Ok(PolicySetInput {
+            prefix: escape(&self.prefix),
+            policy: Patch::part_of(policy, fields.iter().copied()),
+            replace: self.replace,
+            uploads,
+            sign: remote.signs(),
+            ..PolicySetInput::default()
+        })
     }
 
     /// Reads the module for `transform`. Returns `None` if the node can resolve it without an upload.
@@ -52,12 +68,11 @@ impl Proposal {
         Err(error.reworded(message))
     }
 
-    /// Whether the prefix's current policy already pins a module with the same hash as `transform`.
+    /// Whether the policy that applies at the prefix already pins a module with the same hash as `transform`.
     async fn is_pinned(&self, remote: &Remote, transform: &Transform) -> Result<bool> {
         let now = rule(remote, &self.prefix).await?;
         let is_same =
             |pinned: &Transform| pinned.verification.sha256 == transform.verification.sha256;
-        Ok(now.prefix == rooted(self.prefix.trim_end_matches('/'))
-            && now.policy.transform.iter().any(is_same))
+        Ok(now.policy.transform.iter().any(is_same))
     }
 }

@@ -15,6 +15,7 @@ use althing_capsules::{
 use althing_protocol::prefix;
 use althing_transforms::{Policy, Transform, Trigger};
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
+use file::Written;
 use std::{path::Path, time::Duration};
 
 /// Timeout for the trial run in `set`, because the sample file may be a large video.
@@ -23,7 +24,8 @@ const TRIAL_TIME_MAX: Duration = Duration::from_secs(20);
 /// Set how files are stored, and which programs change them
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-A policy applies to all files under its prefix. The longest prefix wins. A policy is YAML:
+A policy applies to all files under its prefix. The fields that it does not name follow the policy
+above. A policy is YAML:
 
   transform:
     - name: small
@@ -36,7 +38,7 @@ Examples:
   althing policy set /photos photos.yaml
   althing policy get /photos/beach.jpg")]
 pub(crate) enum Command {
-    /// Set the policy of a prefix, and pin its images
+    /// Set the fields of a policy that the file names, and pin its images
     Set(Proposal),
     /// Show the changes that a policy would make; exit code 1 if a read would fail
     Test(Proposal),
@@ -62,6 +64,9 @@ pub(crate) struct Proposal {
     prefix: String,
     /// The policy in YAML; - for stdin. Relative file:// images resolve from this file's directory
     file: String,
+    /// Start afresh: the fields that the file does not name follow the policy above
+    #[arg(long)]
+    replace: bool,
 }
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
@@ -69,8 +74,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Set(proposal) => set(context, &proposal).await,
         Command::Test(proposal) => test(context, &proposal).await,
         Command::Get { path } => {
-            let rule = rule(&context.remote().await?, &path).await?;
-            context.out.show(&rule, || yaml::document(&rule))
+            let shown = context.remote().await?.send(POLICY_GET, &PolicyGetInput { path }).await?;
+            context.out.show(&shown, || yaml::document(&shown.rule))
         }
         Command::List => list(context).await,
         Command::Rm { prefix } => {
@@ -82,13 +87,14 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 pub(super) async fn rule(remote: &Remote, path: &str) -> Result<Rule> {
-    remote.send(POLICY_GET, &PolicyGetInput { path: path.into() }).await
+    remote.send(POLICY_GET, &PolicyGetInput { path: path.into() }).await.map(|shown| shown.rule)
 }
 
 async fn set(context: &Context, proposal: &Proposal) -> Outcome {
-    let policy = proposal.read()?;
+    let written = proposal.read()?;
     let remote = context.patient_remote().await?;
-    let index = store(&remote, proposal, &policy).await?;
+    let index = store(&remote, proposal, &written).await?;
+    let policy = rule(&remote, &proposal.prefix).await.map_or(written.policy, |rule| rule.policy);
     context.out.show(&json!({ "index": index }), || {
         let on_read = chain(&policy, Trigger::OnRead);
         let on_write = chain(&policy, Trigger::OnWrite);
@@ -100,20 +106,20 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     })
 }
 
-/// Sets `policy`, and tries it on one file. Returns the index of its entry.
-async fn store(remote: &Remote, proposal: &Proposal, policy: &Policy) -> Result<Option<u64>> {
-    let input = proposal.upload(remote, policy).await?;
+/// Sets the `written` policy, and tries it on one file. Returns the index of its entry.
+async fn store(remote: &Remote, proposal: &Proposal, written: &Written) -> Result<Option<u64>> {
+    let input = proposal.upload(remote, written).await?;
     let index = remote.transact(POLICY_SET, &input).await?;
     if select::is_folder(remote, &proposal.prefix).await == Some(false) {
         let folder = select::folder(&proposal.prefix);
         remote.out.note(&format!("there are no files below {folder} yet"));
     }
     let trial = async {
-        let input = proposal.upload(remote, policy).await?;
+        let input = proposal.upload(remote, written).await?;
         remote.send(POLICY_TEST, &PolicySetInput { samples_max: Some(1), ..input }).await
     };
     // The policy is already set, so ignore a trial that cannot run.
-    if !policy.transform.is_empty()
+    if !written.policy.transform.is_empty()
         && let Ok(Ok(trial)) = tokio::time::timeout(TRIAL_TIME_MAX, trial).await
     {
         trial.notes.iter().for_each(|note| remote.out.note(note));
@@ -138,14 +144,14 @@ pub(super) async fn set_transform(
         Some(old) => (old.image, old.verification) = (new.image, new.verification),
         None => policy.transform.push(new),
     }
-    let proposal = Proposal { prefix: prefix.to_owned(), file: "-".to_owned() };
-    store(remote, &proposal, &policy).await.map(drop)
+    let proposal = Proposal { prefix: prefix.to_owned(), file: "-".to_owned(), replace: false };
+    store(remote, &proposal, &Written { policy, fields: vec!["transform"] }).await.map(drop)
 }
 
 async fn test(context: &Context, proposal: &Proposal) -> Outcome {
-    let policy = proposal.read()?;
+    let written = proposal.read()?;
     let remote = context.patient_remote().await?;
-    let input = proposal.upload(&remote, &policy).await?;
+    let input = proposal.upload(&remote, &written).await?;
     let trial = remote.send(POLICY_TEST, &input).await?;
     trial.notes.iter().for_each(|note| context.out.note(note));
     let shown = context.out.show(&trial, || {
@@ -176,6 +182,10 @@ async fn list(context: &Context) -> Outcome {
             .column("COMPRESSION", |rule| word(rule.policy.compression))
             .column("ENCRYPTION", |rule| word(rule.policy.encryption))
             .column("PLACEMENT", |rule| or_blank(placer(&rule.policy)))
+            .column("SETS", |rule| {
+                let own = Policy::FIELDS.into_iter().filter(|it| !rule.inherits.contains(*it));
+                own.collect::<Vec<_>>().join(", ")
+            })
             .or("no policies; set one with `althing policy set PREFIX FILE`")
     })
 }

@@ -7,7 +7,6 @@ use althing_media::{
     MediaKind,
     api::{CopiesInput, MEDIA_COPIES},
 };
-use althing_protocol::Cause;
 use std::collections::BTreeSet;
 
 const NAMED_MAX: usize = 10;
@@ -55,9 +54,8 @@ pub(super) async fn notes(remote: &Remote, path: &str, hiding: Hiding) -> Vec<St
         notes.extend(named(&format!("{companion} goes along"), &found.companions));
     }
     notes.extend(found.has_gaps.then(|| "not all folders could be searched for copies".into()));
-    // An older node lacks the search, and a caller without rights is refused later.
-    let failure =
-        failure.filter(|error| !error.is(Cause::UnknownOperation) && error.kind != Kind::Denied);
+    // A caller without rights is refused later.
+    let failure = failure.filter(|error| error.kind != Kind::Denied);
     notes.extend(failure.map(|error| format!("the search for copies failed: {}", error.message)));
     notes
 }

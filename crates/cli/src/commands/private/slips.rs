@@ -18,7 +18,7 @@ use althing_operations::{Freshness, text::shell_word};
 use althing_protocol::{PublicKey, RequiredGrant, SYS, is_prefix};
 use std::collections::BTreeSet;
 
-/// Returns the caller's private folders. Older nodes report none.
+/// Returns the caller's private folders.
 pub(super) async fn own(remote: &Remote) -> BTreeSet<String> {
     let access = remote.send(ACCESS_KEY, &KeyInput { key: None }).await;
     access.map(|access| access.private).unwrap_or_default()
@@ -112,14 +112,15 @@ pub(crate) fn is_odd(key: &str) -> bool {
         && (!key.starts_with('/') || key.contains("//") || key.contains(char::is_uppercase))
 }
 
-/// Warns if `path` falls outside a private folder only because of its slashes or letter case.
+/// Warns if `path` falls outside a private folder only because of its slashes or letter case, or of a guess at the
+/// caller's folder in `/home`.
 pub(crate) async fn of_path(remote: &Remote, path: &str, remedy: &str) -> Option<String> {
     let own = own(remote).await;
     if own.iter().any(|folder| has(folder, path)) {
         return None;
     }
     let names = path.split('/').filter(|name| !name.is_empty());
-    own.iter().find_map(|folder| {
+    let near_miss = own.iter().find_map(|folder| {
         let mut rest = names.clone();
         let mut parts = folder.split('/').filter(|part| !part.is_empty());
         let is_meant = parts
@@ -129,6 +130,10 @@ pub(crate) async fn of_path(remote: &Remote, path: &str, remedy: &str) -> Option
         is_meant.then(|| {
             format!("{path} is outside the private folder {folder}; if you mean {meant}, {remedy}")
         })
+    });
+    near_miss.or_else(|| {
+        let home = own.iter().find(|folder| has("/home/", folder) && has("/home", path))?;
+        Some(format!("{path} is outside your private folder {home}, so others can see it; if that is a mistake, {remedy}"))
     })
 }
 

@@ -8,11 +8,6 @@ use std::time::{Duration, SystemTime};
 
 /// Values per response.
 const PAGE_VALUES: u64 = 5_000;
-/// The time span per request when exporting all values.
-const PAGE_US: u64 = 60 * MINUTE_US;
-const MINUTE_US: u64 = 60_000_000;
-/// The longest gap that one request skips. For a longer span, the node would read summaries instead of raw values.
-const SKIP_US: u64 = 80 * PAGE_US;
 
 /// Print the history of series, value by value
 #[derive(Debug, clap::Args)]
@@ -52,61 +47,30 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
         remote.out.bytes(csv::HEAD.as_bytes())?;
     }
     // Leave room for one extra value: the first step may begin before the start time.
-    let every_us = args.every.map(|every| every.as_micros() as u64);
-    let page_us = every_us.map_or(PAGE_US, |every| every.saturating_mul(PAGE_VALUES - 1));
+    let span_us =
+        args.every.map(|every| (every.as_micros() as u64).saturating_mul(PAGE_VALUES - 1));
     for series in &args.series {
         let mut is_empty = true;
         let mut from_us = args.from;
-        // Only look ahead inside gaps. In dense data it would make the node read values twice.
-        let mut is_in_gap = false;
         while from_us < args.to {
-            // Ignore look-ahead failures, since the regular request returns either the values or the error.
-            if is_in_gap
-                && every_us.is_none()
-                && (from_us - args.from).is_multiple_of(SKIP_US)
-                && let Ok(ahead) = history(remote, series, from_us, SKIP_US).await
-                && ahead.times_us.is_empty()
-            {
-                from_us += SKIP_US;
-                continue;
-            }
-            let mut spans = vec![(from_us, page_us)];
-            while let Some((from_us, span_us)) = spans.pop() {
-                let page = history(remote, series, from_us, span_us).await?;
-                if every_us.is_none() && span_us >= MINUTE_US && has_merged_values(&page) {
-                    spans.extend((0..60).rev().map(|n| (from_us + n * span_us / 60, span_us / 60)));
-                    continue;
-                }
-                is_in_gap = page.times_us.is_empty();
-                is_empty &= is_in_gap;
-                print(remote.out, &page, args.to, is_csv)?;
-            }
-            from_us = from_us.saturating_add(page_us);
+            let to_us = span_us.map_or(args.to, |span_us| from_us.saturating_add(span_us));
+            let input = HistoryInput {
+                series: series.clone(),
+                from_us: Some(from_us),
+                to_us: Some(to_us),
+                points: Some(PAGE_VALUES),
+                paged: args.every.is_none(),
+            };
+            let page = remote.send(READINGS_HISTORY, &input).await?;
+            is_empty &= page.times_us.is_empty();
+            print(remote.out, &page, args.to, is_csv)?;
+            from_us = page.next_us.unwrap_or(to_us);
         }
         if is_empty {
             check_series(remote, &args, series).await?;
         }
     }
     Ok(())
-}
-
-/// Whether several values were merged into one step. Released nodes do not report this, so infer it from differing min
-/// and max, except at a whole minute, which may summarize expired values.
-fn has_merged_values(page: &HistoryOutput) -> bool {
-    let mut rows = page.times_us.iter().zip(page.min.iter().zip(&page.max));
-    page.merged
-        || rows.any(|(time_us, (min, max))| min != max && !time_us.is_multiple_of(MINUTE_US))
-}
-
-async fn history(
-    remote: &Remote,
-    series: &str,
-    from_us: u64,
-    span_us: u64,
-) -> Result<HistoryOutput> {
-    let (from_us, to_us) = (Some(from_us), Some(from_us.saturating_add(span_us)));
-    let input = HistoryInput { series: series.into(), from_us, to_us, points: Some(PAGE_VALUES) };
-    remote.send(READINGS_HISTORY, &input).await
 }
 
 /// Distinguishes a series with no values in this range from one that never existed.

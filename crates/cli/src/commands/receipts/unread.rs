@@ -22,8 +22,8 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     let except = SKIPPED_EXTENSIONS.map(String::from).into();
     let input = UnreadInput { path: FOLDER.into(), namespace: SUMMARY.into(), except };
     let unread = match remote.send(VDFS_COUNT_UNREAD, &input).await {
-        // The caller may only have access to the totals, and older nodes do not support counting.
-        Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => 0,
+        // The caller may only have access to the totals.
+        Err(error) if error.kind == Kind::Denied => 0,
         found => found?.count,
     };
     if unread > 0 {

@@ -5,10 +5,10 @@ use crate::prelude::*;
 use althing_node::RestoredAccess;
 use std::time::{Duration, UNIX_EPOCH};
 
-const REVIEW: &str = "
+const CLOSED: &str = "
 
-To revoke or hide them again before anybody can connect, unplug the network and stop any proxy.
-Then start the node, and check:
+So the realm starts closed: only this machine's commands get in, and nothing is switched or sent.
+Start the node, revoke and hide again, and then run `althing open`:
   althing token list      althing token revoke NAME
   althing share list      althing share revoke
   althing grants          althing private add";
@@ -25,13 +25,20 @@ pub(super) fn undone(time_us: u64) -> String {
 
 /// The warning, who is affected, and the remedy.
 pub(in crate::commands) fn report(time_us: u64, access: &RestoredAccess) -> String {
-    let mut text = undone(time_us);
-    text += &paragraph("These people and tokens will have access", &access.people);
+    format!("{}\n\n{}{CLOSED}", undone(time_us), who(access))
+}
+
+/// Lists who gets in once the realm is open.
+pub(in crate::commands) fn who(access: &RestoredAccess) -> String {
+    let mut text = paragraph("These people and tokens will have access", &access.people);
     if access.links > 0 {
         text += &format!("\n\nUp to {} will work.", counted(access.links, "shared link"));
     }
     if access.has_webhooks {
         text += "\n\nApps have webhooks, whose secrets from that time will work.";
     }
-    text + REVIEW
+    match text.trim_start() {
+        "" => "The realm has no tokens, links or webhooks.".to_owned(),
+        text => text.to_owned(),
+    }
 }

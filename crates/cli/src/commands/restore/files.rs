@@ -1,10 +1,8 @@
 //! `althing restore --path`: extracts capsules from a backup as plain files, without modifying any realm.
 
 use crate::{
-    commands::{
-        build::blocking,
-        capsule::{batch::naming, select::name, sink::inside},
-    },
+    commands::{build::blocking, capsule::select::name},
+    local_files::{Writer, inside, refused, remove_leftover},
     prelude::*,
     values::file_error,
 };
@@ -13,14 +11,12 @@ use althing_backup::{
     archive::{Backup, Place},
 };
 use althing_capsules::{Archived, Wanted};
-use althing_protocol::{Hash, SecretKey};
+use althing_protocol::{Cause, SecretKey};
 use serde::Serialize;
 use std::{
-    fs::{self, File, Metadata, Permissions},
+    fs::{self, File, Metadata},
     io::{Read as _, Write as _},
-    os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
-    time::{Duration, UNIX_EPOCH},
 };
 
 pub(super) struct Job {
@@ -84,32 +80,45 @@ impl Job {
         let _alone = File::open(to).inspect(|folder| drop(folder.lock()));
         let deleted = found.capsules.iter().any(|capsule| capsule.is_deleted);
         let mut summary = Summary { deleted, ..Summary::default() };
-        for capsule in &found.capsules {
+        let writer = Writer::default();
+        for (at, capsule) in found.capsules.iter().enumerate() {
             let below = &capsule.path[top.len() - name(top).len()..];
-            match inside(to, below).and_then(|file| write(&found, capsule, &file)) {
+            match inside(to, below).and_then(|file| write(&writer, &found, capsule, &file)) {
                 Ok(None) => {}
                 Ok(Some(bytes)) => {
                     (summary.files, summary.bytes) = (summary.files + 1, summary.bytes + bytes)
                 }
-                // Abort, since the remaining files would fail too.
-                Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
-                    return Err(error);
+                Err(error) if stops_all_files(&error) => {
+                    let left = counted((found.capsules.len() - at) as u64, "file");
+                    return Err(error.at(format!("{left} from {} on: not restored", capsule.path)));
                 }
-                Err(error) => summary.failures.push(naming(&capsule.path, error).message),
+                Err(error) => {
+                    let path = printable(&capsule.path);
+                    summary.failures.push(format!("file {path}: {}", error.message));
+                }
             }
         }
         Ok(summary)
     }
 }
 
-/// Writes `file` atomically, and returns its size. `None` for a folder marker.
-fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u64>> {
+/// Whether the disk is full or the backup is out of reach, so that the remaining files would fail too.
+fn stops_all_files(error: &Error) -> bool {
+    error.kind == Kind::Exhausted
+        || (error.kind == Kind::Unavailable && !error.is(Cause::LocalFile))
+}
+
+/// Writes `file`, and returns its size. `None` for a folder marker.
+fn write(
+    writer: &Writer,
+    found: &Extraction,
+    capsule: &Archived,
+    file: &Path,
+) -> Result<Option<u64>> {
     if capsule.path.ends_with('/') {
         return Ok(None);
     }
-    // Use a visible, deterministic temporary name, so that the user or the next restore can clean up after a crash.
-    let unfinished = format!("althing-unfinished-{}", Hash::of(capsule.path.as_bytes()));
-    drop(fs::remove_file(file.with_file_name(&unfinished)));
+    remove_leftover(file);
     if file.symlink_metadata().is_ok() {
         let shown = file.display();
         let other = || {
@@ -119,25 +128,16 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
         };
         return size_if_equal(found, capsule, file).map(Some).ok_or_else(other);
     }
-    let failed = |error| file_error(file, &error);
+    let failed = refused(file);
+    let unfinished = writer.begin(file)?;
     let mut bytes = 0;
-    let temporary = tempfile::Builder::new()
-        .prefix(&unfinished)
-        .rand_bytes(0)
-        .permissions(Permissions::from_mode(0o666))
-        .tempfile_in(file.parent().unwrap_or(file));
-    let mut temporary = temporary.map_err(failed)?;
     for chunk in found.read(capsule) {
         let chunk = chunk?;
-        temporary.write_all(&chunk).map_err(failed)?;
+        unfinished.file().write_all(&chunk).map_err(&failed)?;
         bytes += chunk.len() as u64;
     }
-    let modified = UNIX_EPOCH + Duration::from_micros(capsule.modified_us);
-    // Some file systems do not support timestamps.
-    drop(temporary.as_file().set_modified(modified));
-    temporary.as_file().sync_data().map_err(failed)?;
-    temporary.persist(file).map_err(|error| failed(error.error))?;
-    Ok(Some(bytes))
+    unfinished.file().sync_data().map_err(failed)?;
+    unfinished.finish(capsule.time).map(|()| Some(bytes))
 }
 
 /// Returns the size of `file` if it already matches `capsule`, which lets an interrupted restore resume.

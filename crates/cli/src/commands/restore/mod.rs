@@ -13,7 +13,6 @@ use crate::prelude::*;
 use althing_backup::{
     Source,
     archive::{Archive, Backup, Place},
-    schedule::Paused,
 };
 use althing_capsules::{Wanted, is_top_of_disk, path::rooted};
 use althing_node::{Purpose, RestoredBackup, check_disk_is_mounted, restore_backup};
@@ -61,7 +60,7 @@ pub(crate) struct Args {
     /// Only read and verify the backup; change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Practise: restore into an empty data directory, although the realm is running elsewhere
+    /// Practise: restore into an empty data directory, although the realm is running elsewhere; it never opens
     #[arg(long, conflicts_with = "dry_run")]
     drill: bool,
     /// Do not ask before replacing an existing realm
@@ -249,16 +248,13 @@ fn next_steps(restored: &RestoredBackup, data: &Path, is_dry_run: bool) -> Strin
     }
     let recovered = &restored.unpacked.recovered;
     let mut text = format!("Start the node: {}", althing_client::start_command(data));
-    if let Some(paused) = Paused::load(data) {
-        text += &format!(
-            "\nScheduled backups are paused. Once the old machine is off for good, resume them: {}",
-            paused.resume_command()
-        );
+    if restored.previous.is_some() {
+        text += "\nThe newer files of the old realm are kept. `althing salvage --replaced` brings them back.";
     }
     let others = recovered.former.iter().filter(|former| former.id != recovered.member).count();
     if others > 0 {
         text += &format!(
-            "\nThe realm has lost {}. To let a machine join again, run `althing invite` here.",
+            "\nThe realm has lost {}. To let a machine join again, open the realm and run `althing invite`.",
             counted(others as u64, "other member")
         );
     }

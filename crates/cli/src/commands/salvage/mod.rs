@@ -1,6 +1,7 @@
 //! `althing salvage`.
 
 mod exposed;
+mod replaced;
 
 use super::{
     build::blocking,
@@ -49,16 +50,20 @@ keep those of the side that cannot write instead, see docs/operate/old-copies.md
 
 Examples:
   althing salvage ~/.local/share/althing.old --dry-run
-  althing salvage ~/.local/share/althing.old")]
+  althing salvage ~/.local/share/althing.old
+  althing salvage --replaced")]
 pub(crate) struct Args {
     /// The data directory of the stopped node
-    #[arg(required_unless_present = "last_writes")]
+    #[arg(required_unless_present = "own")]
     dir: Option<PathBuf>,
     /// Copy the writes that this machine set aside after a power cut, if `althing status` asks for it
-    #[arg(long, conflicts_with_all = ["dir", "after"])]
+    #[arg(long, group = "own", conflicts_with_all = ["dir", "after"])]
     last_writes: bool,
-    /// Delete those last writes instead
-    #[arg(long, requires = "last_writes", conflicts_with_all = ["dir", "dry_run"])]
+    /// Copy what the realm lacks from the state that `althing restore` has replaced on this machine
+    #[arg(long, group = "own", conflicts_with_all = ["dir", "after"])]
+    replaced: bool,
+    /// Give up those last writes, or the files of that state, instead
+    #[arg(long, requires = "own", conflicts_with_all = ["dir", "dry_run"])]
     discard: bool,
     /// The last entry that both sides share [default: detected by the node]
     #[arg(long, value_name = "INDEX")]
@@ -91,39 +96,19 @@ struct Summary {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    if args.replaced {
+        return replaced::run(context, &args).await;
+    }
     let Some(dir) = &args.dir else { return last_writes(context, &args).await };
     let remote = context.remote().await?;
     let (salvage, after) = open(&remote, dir, args.after).await?;
     let mut summary = Summary { after, dry_run: args.dry_run, ..Summary::default() };
-    if let Some(Stuck { first, last, why }) = &salvage.replayed.stuck {
-        summary.failures.push(format!("entries {first} to {last}: cannot run, because {why}"));
-    }
     let reminder = Salvage::reminder_key(salvage.replayed.member);
     // A later `--after` or an older image covers only some of the diverged writes.
     let is_whole_side = salvage.replayed.forked_after.is_some_and(|shared| after <= shared);
-    let (found, mut stranded) = mpsc::channel(1);
-    let read = blocking(move || {
-        salvage.each(after, |it| {
-            found.blocking_send(it).map_or(ControlFlow::Break(()), ControlFlow::Continue)
-        })?;
-        Ok((salvage.last_writes(), salvage))
-    });
     let copier = Copier { remote: &remote, args: &args, after };
-    let copy = async {
-        while let Some(it) = stranded.recv().await {
-            let path = text(&it.path);
-            if let Err(error) = copier.copy(it, &mut summary).await {
-                summary.failures.push(format!("{path}: {}", error.message));
-                // Abort, since each remaining path would wait and then fail the same way.
-                if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) {
-                    summary.failures.push("any later paths: run the command again".to_owned());
-                    break;
-                }
-            }
-        }
-        stranded.close();
-    };
-    let (last_writes, salvage) = tokio::join!(read, copy).0?;
+    let salvage = copier.copy_all(salvage, &mut summary).await?;
+    let (last_writes, salvage) = blocking(move || Ok((salvage.last_writes(), salvage))).await?;
     match last_writes {
         Ok(writes) => copy_last_writes(&remote, &args, writes, &mut summary).await,
         Err(error) => summary.failures.push(error.message),
@@ -235,6 +220,36 @@ struct Copier<'a> {
 }
 
 impl Copier<'_> {
+    /// Copies whatever `salvage` has written after the shared entry, and gives it back.
+    async fn copy_all(&self, salvage: Salvage, summary: &mut Summary) -> Result<Salvage> {
+        if let Some(Stuck { first, last, why }) = &salvage.replayed.stuck {
+            summary.failures.push(format!("entries {first} to {last}: cannot run, because {why}"));
+        }
+        let after = self.after;
+        let (found, mut stranded) = mpsc::channel(1);
+        let read = blocking(move || {
+            salvage.each(after, |it| {
+                found.blocking_send(it).map_or(ControlFlow::Break(()), ControlFlow::Continue)
+            })?;
+            Ok(salvage)
+        });
+        let copy = async {
+            while let Some(it) = stranded.recv().await {
+                let path = text(&it.path);
+                if let Err(error) = self.copy(it, summary).await {
+                    summary.failures.push(format!("{path}: {}", error.message));
+                    // Abort, since each remaining path would wait and then fail the same way.
+                    if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) {
+                        summary.failures.push("any later paths: run the command again".to_owned());
+                        break;
+                    }
+                }
+            }
+            stranded.close();
+        };
+        tokio::join!(read, copy).0
+    }
+
     async fn copy(&self, stranded: Stranded, summary: &mut Summary) -> Result<()> {
         if !stranded.is_private {
             return self.store(stranded, summary).await;
@@ -269,7 +284,7 @@ impl Copier<'_> {
                 Present::Other { revision } if revision <= self.after && path == stranded.path => {
                     break revision;
                 }
-                Present::Other { .. } => path = conflict_path(&path),
+                Present::Other { .. } => path = Stranded::conflict_path(&path),
             }
         };
         match content {
@@ -328,14 +343,6 @@ impl Copier<'_> {
     }
 }
 
-/// Returns the path for a conflict copy, keeping the folder and file extension.
-fn conflict_path(path: &[u8]) -> Vec<u8> {
-    let name = path.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
-    let extension = path.iter().rposition(|byte| *byte == b'.').filter(|dot| *dot > name);
-    let (stem, extension) = path.split_at(extension.unwrap_or(path.len()));
-    [stem, b".salvaged", extension].concat()
-}
-
 fn text(path: &[u8]) -> String {
     String::from_utf8_lossy(path).into_owned()
 }
@@ -357,20 +364,4 @@ fn shown(summary: &Summary) -> String {
         + &summary.exposed.shown()
         + "\n\nDeletions, readings, grants, rules and the data of programs are not copied. What that side deleted or \
            moved may still be at its old path, even if it was private there. Repeat its changes to roles."
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn conflict_copy_keeps_the_folder_and_extension() {
-        for (path, second) in [
-            ("/photos/a.b.jpg", "/photos/a.b.salvaged.jpg"),
-            ("/v1.2/notes", "/v1.2/notes.salvaged"),
-            ("/home/.profile", "/home/.profile.salvaged"),
-        ] {
-            assert_eq!(text(&conflict_path(path.as_bytes())), second);
-        }
-    }
 }

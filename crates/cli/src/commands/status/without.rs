@@ -49,8 +49,8 @@ pub(crate) fn lines(effects: &[Effect]) -> String {
     effects.iter().map(line).collect()
 }
 
-/// Returns the effects of losing `member` that reconfiguring the voters would not fix, or `None` if the node is too old
-/// or the caller lacks permission.
+/// Returns the effects of losing `member` that reconfiguring the voters would not fix, or `None` if the node is an
+/// observer or the caller lacks permission.
 pub(crate) async fn lasting_effects(remote: &Remote, member: u64) -> Result<Option<Vec<Effect>>> {
     let input = WithoutInput { machines: vec![member.to_string()] };
     let unanswered = [Kind::NotFound, Kind::Denied, Kind::Conflict];

@@ -5,15 +5,9 @@ use crate::{
     commands::capsule::select::{is_folder, stat},
     prelude::*,
 };
-use althing_capsules::{
-    api::{SHARE_CHECK, ShareCheckInput},
-    share::{Link, Positions},
-};
+use althing_capsules::api::{SHARE_CHECK, ShareCheckInput};
 use althing_node::api::realm::{ACCESS_KEY, KeyInput};
-use althing_operations::{
-    presets::{self, GUEST},
-    text::shell_word,
-};
+use althing_operations::{presets::GUEST, text::shell_word};
 use althing_protocol::{SYS, v1::Grant};
 
 /// Limit on pages of files to check, so that a large folder does not delay token creation.
@@ -51,18 +45,6 @@ pub(super) fn chosen(args: &New) -> Option<&[String]> {
     Some(args.only.as_slice()).filter(|paths| !paths.is_empty())
 }
 
-/// Builds the guest's grants, taking the realm's `existing` grants into account.
-pub(super) fn grants(
-    args: &New,
-    folder: &str,
-    existing: &[(u64, Grant)],
-    now_us: u64,
-) -> Result<Vec<Grant>> {
-    let positions = if args.positions { Positions::Shown } else { Positions::Hidden };
-    let link = Link::new(folder, chosen(args))?;
-    link.grants(positions, |path| presets::copies(existing, GUEST, path, now_us))
-}
-
 /// Warns about paths that have no files, which usually means a typo.
 pub(in crate::commands) async fn empty_paths(
     remote: &Remote,
@@ -98,9 +80,6 @@ pub(in crate::commands) async fn notes(
                 "the guest gets files without GPS positions; --positions includes them".into(),
             );
             notes
-        }
-        Err(error) if error.kind == Kind::NotFound => {
-            vec!["this node is too old to remove GPS positions, so the guest sees them".into()]
         }
         Err(error) => vec![format!("the files were not checked for positions: {}", error.message)],
     }

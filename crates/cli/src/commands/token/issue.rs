@@ -1,23 +1,17 @@
-//! Issues a token that every node of the realm accepts.
-//!
-//! The token is generated locally and not stored, unless it is for S3. The realm learns only its key's name and grants.
+//! Asks for a token that every node of the realm accepts, and adds the addresses at which it works.
 
-use super::{New, guest, lifetime, s3};
+use super::{
+    New, guest,
+    whereabouts::{self, Names, Whereabouts},
+};
 use crate::{
-    commands::{
-        doubts, grant, members, page,
-        private::slips,
-        rights::{self, Rights},
-    },
+    commands::{doubts, grant, private::slips},
     prelude::*,
     values,
 };
-use althing_client::{Endpoint, Token, generate};
-use althing_extensions::follower_mark;
-use althing_node::api::address::{ADDRESS_SHOW, AddressShown};
-use althing_node::outputs::members::MemberShown;
-use althing_operations::{api::ROLE_ADD, presets, sys::RoleInput, text::shell_word};
-use althing_protocol::{AccessToken, Contact, RealmId, TokenRole, check_address, limits, v1};
+use althing_node::api::{IssueInput, RevokeTokenInput, TOKEN_ISSUE, TOKEN_REVOKE};
+use althing_operations::{presets::GUEST, text::shell_word};
+use althing_protocol::{AccessToken, SYS};
 
 /// A newly issued token, with notes to print.
 pub(super) struct Issued {
@@ -30,146 +24,73 @@ pub(super) struct Issued {
     pub(super) notes: Vec<String>,
 }
 
-/// Which node addresses to embed in a token.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Names {
-    /// All externally reachable nodes, plus the realm's address.
-    Nodes,
-    /// Only the externally reachable voters.
-    Voters,
-}
-
 /// Creates the token and its grants. Undoes everything if a grant is refused.
 ///
 /// # Errors
 /// Returns `denied` if the caller may not assign roles and grants.
 pub(super) async fn issue(remote: &Remote, args: &New, names: Names) -> Result<Issued> {
-    let address = remote.send_if_offered(ADDRESS_SHOW).await?.unwrap_or_default();
-    let (realm, mut nodes) = nodes(remote, names).await?;
-    let url = address.url.clone().or_else(|| Some(format!("https://{}", nodes.first()?.address)));
-    if let Some(whole) = contact_of_realm(&address).filter(|_| names == Names::Nodes) {
-        nodes.truncate(limits::ACCESS_CONTACTS_MAX - 1);
-        nodes.push(whole);
+    let Whereabouts { realm, nodes, url, s3_url } = Whereabouts::of(remote, names).await?;
+    if args.qr && url.is_none() {
+        return Err(whereabouts::no_phone_reaches());
     }
-    let random = generate()?.seed();
-    let token = AccessToken::new(&random, realm, nodes);
-    let key = AccessToken::key_of(token.secret()).public().to_string();
-    let endpoint = url.map(|url| Endpoint::new(&url, Token::new(token.secret())));
-    let page = endpoint.as_ref().map(page::address).transpose()?;
-    if args.qr && page.is_none() {
-        return Err(Error::conflict(
-            "--qr: no node listens for other machines, so no phone reaches the page; run \
-             `althing config set http.listen 0.0.0.0:3000`, and start the node again",
-        ));
-    }
-    let name = RoleInput { role: TokenRole::Name(&args.name).role(), key: key.clone() };
-    remote.send(ROLE_ADD, &name).await?;
-    match allow(remote, args, &key).await {
-        Ok(notes) => Ok(Issued { token, key, page, s3_url: address.s3_url, notes }),
-        Err(error) => {
-            end(remote, &key).await?;
-            Err(error)
-        }
-    }
-}
-
-async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
-    let ends = match args.ttl {
-        None => 0,
-        Some(ttl) => values::from_now_us(remote, ttl).await?.ok_or_else(|| {
-            Error::invalid("--ttl: too long; leave it out for a token that never expires")
-        })?,
-    };
-    if ends > 0 {
-        lifetime::fix(remote, &key.parse()?, ends).await?;
-    }
-    let mut notes = Vec::new();
-    let mut grants = Vec::new();
+    let is_guest = args.role.as_deref() == Some(GUEST);
     let path = grant::new_prefix(remote, args.prefix.as_deref()).await?;
-    for method in &args.grant {
-        let (program, method) = grant::split(method)?;
-        let program = program.into();
-        let method = method.into();
-        let prefix = path.clone().into();
-        grants.push(v1::Grant { program, method, prefix, ..v1::Grant::default() });
-    }
-    match &args.role {
-        Some(role) if ends == 0 && args.prefix.is_none() => {
-            notes.extend(rights::prepare_role(remote, role).await?);
-            notes.extend(doubts::of_role(remote, role).await);
-            remote.send(ROLE_ADD, &RoleInput { role: role.clone(), key: key.into() }).await?;
-        }
-        // A role has no path, and role membership cannot expire on older nodes, so copy its grants to the token.
-        Some(role) => {
-            let rights = Rights::of(remote).await?;
-            let now_us = lifetime::now_us(remote).await;
-            if role == presets::GUEST {
-                grants.extend(guest::grants(args, &path, &rights.grants, now_us)?);
-                notes
-                    .extend(guest::notes(remote, &path, guest::chosen(args), args.positions).await);
-                notes.extend(guest::empty_paths(remote, &path, guest::chosen(args)).await);
-            } else {
-                grants.extend(presets::copies(&rights.grants, role, &path, now_us)?);
-                grants.extend(path.is_empty().then(|| follower_mark(role)));
-            }
-        }
-        None => {}
-    }
-    notes.extend(grants.iter().find_map(|it| doubts::of_prefix(&it.program, &it.method, &path)));
-    for grant in grants {
-        rights::submit(remote, &[presets::giving(&key.parse()?, ends, grant)]).await?;
-    }
-    notes.extend(slips::of_log_reader(remote, &key.parse()?).await);
-    if args.grant.is_empty() && args.role.is_none() {
-        // Without a prefix, the suggested grant would open every folder.
-        let folder = if path.is_empty() { "/FOLDER/".into() } else { shell_word(&path) };
-        notes.push(format!(
-            "the token has no grants yet; to let it read files, run: althing grant {} 'sys/get|list' --prefix {folder}",
-            args.name
-        ));
-    }
-    Ok(notes)
-}
-
-/// Removes the sealed secret of `key`, its grants, and then its roles. Returns notes for giving the same person a new
-/// token.
-///
-/// # Errors
-/// Fails if one of them cannot be removed.
-pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
-    s3::forget(remote, key).await?;
-    let rights = Rights::of(remote).await?;
-    let public = key.parse()?;
-    let ids = Vec::from_iter(rights.grants_of(&public).map(|(id, _)| *id));
-    let mut notes = grant::revoke_all(remote, &rights, &ids).await?;
-    let roles = Vec::from_iter(rights.roles_of(&public).map(String::as_str));
-    let ordinary = roles.iter().filter(|role| TokenRole::parse(role).is_none());
-    notes.extend(ordinary.map(|role| format!("it had the role {role}")));
-    for removal in presets::removals(&public, roles) {
-        rights::submit(remote, &[removal]).await?;
-    }
-    Ok(notes)
-}
-
-/// Builds a contact from the realm's address and certificate authority, which also works for future members.
-fn contact_of_realm(shown: &AddressShown) -> Option<Contact> {
-    let address = shown.url.as_ref()?.strip_prefix("https://")?.to_owned();
-    Some(Contact { address, key: shown.authority_id.as_ref()?.parse().ok()? })
-}
-
-/// Returns the realm id and the externally reachable nodes, voters first.
-async fn nodes(remote: &Remote, names: Names) -> Result<(RealmId, Vec<Contact>)> {
-    let list = members::list(remote, false).await?;
-    let votes = |member: &MemberShown| member.role == v1::MemberRole::Voter.to_string();
-    let members = list.members.iter();
-    let mut members: Vec<_> =
-        members.filter(|member| names == Names::Nodes || votes(member)).collect();
-    members.sort_by_key(|member| !votes(member));
-    let contact = |member: &MemberShown| {
-        let address = member.labels.get("https")?.clone();
-        check_address(&address).ok()?;
-        Some(Contact { address, key: member.key.parse().ok()? })
+    let input = IssueInput {
+        name: args.name.clone(),
+        role: args.role.clone(),
+        grants: args.grant.clone(),
+        prefix: args.prefix.is_some().then(|| path.clone()),
+        ttl_seconds: args.ttl.map(values::ttl_seconds).transpose()?,
+        positions: args.positions.then_some(true),
+        paths: guest::chosen(args).map(<[String]>::to_vec),
+        as_role: is_guest,
+        sign: remote.signs(),
     };
-    let nodes = members.into_iter().filter_map(contact).take(limits::ACCESS_CONTACTS_MAX);
-    Ok((list.realm.parse()?, nodes.collect()))
+    let made = remote.send(TOKEN_ISSUE, &input).await?;
+    let mut notes = match remote.sign(made.changed).await {
+        Ok(changed) => changed.notes,
+        Err(error) => {
+            // If the first step was refused, there is no token to revoke.
+            none_if(&[Kind::NotFound], end(remote, &args.name).await)?;
+            return Err(error);
+        }
+    };
+    notes.extend(advice(remote, args, &path).await);
+    notes.extend(slips::of_log_reader(remote, &made.key.parse()?).await);
+    let token = AccessToken::with_nodes(&made.token, realm, nodes);
+    let page = url.map(|url| whereabouts::page(&url, &token)).transpose()?;
+    Ok(Issued { token, key: made.key, page, s3_url, notes })
+}
+
+/// Points out what the user has probably not meant.
+async fn advice(remote: &Remote, args: &New, path: &str) -> Vec<String> {
+    let mut notes = Vec::new();
+    match args.role.as_deref() {
+        Some(role) if args.ttl.is_none() && path.is_empty() => {
+            notes.extend(doubts::of_role(remote, role).await);
+        }
+        Some(GUEST) => {
+            notes.extend(guest::notes(remote, path, guest::chosen(args), args.positions).await);
+            notes.extend(guest::empty_paths(remote, path, guest::chosen(args)).await);
+        }
+        None if args.grant.is_empty() => {
+            // Without a prefix, the suggested grant would open every folder.
+            let folder = if path.is_empty() { "/FOLDER/".into() } else { shell_word(path) };
+            notes.push(format!(
+                "the token has no grants yet; to let it read files, run: althing grant {} 'sys/get|list' --prefix {folder}",
+                args.name
+            ));
+        }
+        _ => {}
+    }
+    let of_role = args.role.as_ref().map(|_| (SYS, "get"));
+    let mut methods = args.grant.iter().filter_map(|it| it.split_once('/')).chain(of_role);
+    notes.extend(methods.find_map(|(program, methods)| doubts::of_prefix(program, methods, path)));
+    notes
+}
+
+/// Revokes the token `name`. Returns notes for giving the same person a new token.
+pub(super) async fn end(remote: &Remote, name: &str) -> Result<Vec<String>> {
+    let input = RevokeTokenInput { name: name.into(), sign: remote.signs() };
+    Ok(remote.sign(remote.send(TOKEN_REVOKE, &input).await?.changed).await?.notes)
 }

@@ -22,7 +22,8 @@ pub(crate) async fn now_us(remote: &Remote) -> u64 {
 /// Returns the token for `subject` and its expiry, if it has one.
 async fn ending(remote: &Remote, subject: &str) -> Result<Option<(Listed, u64)>> {
     // A caller may be allowed to grant but not to list tokens.
-    let Some(list) = remote.send_if_offered(TOKEN_LIST).await? else { return Ok(None) };
+    let list = none_if(&[Kind::Denied], remote.send(TOKEN_LIST, &Nothing {}).await)?;
+    let Some(list) = list else { return Ok(None) };
     let is_it =
         |token: &Listed| token.is_everywhere && subject.strip_prefix("key:") == Some(&token.key);
     let token = list.tokens.into_iter().find(is_it);
@@ -47,7 +48,7 @@ pub(crate) async fn of_new_right(remote: &Remote, subject: &str) -> Result<Optio
 /// Sets the expiry of `key`'s token, unless it already expires earlier.
 pub(crate) async fn fix(remote: &Remote, key: &PublicKey, ends_us: u64) -> Result<()> {
     let add = sys::role_add(&member(&TokenRole::End(ends_us).role(), key));
-    rights::submit(remote, &[add]).await.map(drop)
+    rights::submit(remote, &[add]).await
 }
 
 /// If `subject` is an expired token, keeps it expired after its grants are gone.

@@ -3,21 +3,16 @@
 use super::{
     New,
     issue::{self, Issued},
-    write_secret,
+    whereabouts, write_secret,
 };
 use crate::prelude::*;
-use althing_capsules::path::SECRETS;
-use althing_node::api::{
-    realm::{KV_GET, KvGetInput},
-    s3::{SealInput, TOKEN_SEAL},
-};
-use althing_operations::{api::KV_DELETE, sys::DeleteInput};
+use althing_node::api::s3::{SealInput, TOKEN_SEAL};
 
 /// Creates the token and prints its S3 credentials. Rolls back on failure.
 pub(super) async fn new(remote: &Remote, args: &New) -> Outcome {
-    let issued = issue::issue(remote, args, issue::Names::Nodes).await?;
+    let issued = issue::issue(remote, args, whereabouts::Names::Nodes).await?;
     if let Err(error) = keep(remote, args, &issued).await {
-        issue::end(remote, &issued.key).await?;
+        issue::end(remote, &args.name).await?;
         return Err(error.into());
     }
     let secret = args.out.is_none().then(|| issued.token.secret());
@@ -46,15 +41,4 @@ async fn keep(remote: &Remote, args: &New, issued: &Issued) -> Result<()> {
         path,
         &format!("[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret}"),
     )
-}
-
-/// Deletes the sealed secret of `key`, if there is one.
-pub(super) async fn forget(remote: &Remote, key: &str) -> Result<()> {
-    let key = Some(format!("{SECRETS}{key}"));
-    let delete = async {
-        remote.send(KV_GET, &KvGetInput { key: key.clone(), key_base64: None }).await?;
-        remote.send(KV_DELETE, &DeleteInput { key, ..Default::default() }).await
-    };
-    // Only owners may delete the secret. Leaving it is harmless once its grants are revoked.
-    none_if(&[Kind::NotFound, Kind::Denied], delete.await).map(drop)
 }

@@ -8,7 +8,7 @@ use crate::{
     shipped,
 };
 use althing_node::{
-    api::realm::{KV_GET, KvGetInput, PROGRAM_LIST, SEMANTICS_SHOW},
+    api::realm::{KV_GET, KvGetInput, PROGRAM_LIST},
     outputs::{
         admin::Grant,
         programs::{Program, Programs},
@@ -16,9 +16,6 @@ use althing_node::{
 };
 use althing_operations::{api::KV_PUT, sys::PutInput};
 use althing_protocol::{SYS, capsules::MOUNTS};
-
-/// The semantics version that introduced holds and mounts.
-const SEMANTICS_MIN: u32 = 2;
 
 pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
     // A caller that may not inspect the setup could not perform it either.
@@ -37,7 +34,6 @@ pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
         return Ok(());
     }
     program.iter().try_for_each(check_is_shipped)?;
-    check_semantics(remote).await?;
     check_root_is_free(remote).await?;
     let question = format!("Deploy the program {PROGRAM}, and let it keep the files below {ROOT}?");
     confirm(yes, &question)?;
@@ -46,8 +42,6 @@ pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
     }
     let draft = grant::draft(&format!("program:{PROGRAM}"), SYS, "get");
     grant::add(remote, &Grant { prefix: Some(ROOT.trim_end_matches('/').into()), ..draft }).await?;
-    // Check again after the slow build, since the mount would hide capsules added in the meantime.
-    check_root_is_free(remote).await?;
     let key = Some(format!("{MOUNTS}{PROGRAM}"));
     let value = Some(PROGRAM.into());
     remote.send(KV_PUT, &PutInput { key, value, ..PutInput::default() }).await?;
@@ -79,17 +73,7 @@ fn check_is_shipped(program: &Program) -> Result<()> {
     )))
 }
 
-async fn check_semantics(remote: &Remote) -> Result<()> {
-    let shown = remote.send_if_offered(SEMANTICS_SHOW).await?;
-    if shown.is_some_and(|shown| shown.semantics >= SEMANTICS_MIN) {
-        return Ok(());
-    }
-    Err(Error::conflict(format!(
-        "datasets: need semantics {SEMANTICS_MIN}; once all machines have this version, run: althing \
-         semantics {SEMANTICS_MIN}"
-    )))
-}
-
+/// The node would refuse the mount, but only after the slow build.
 async fn check_root_is_free(remote: &Remote) -> Result<()> {
     let page = Pages::of_keys(remote, ROOT.as_bytes()).next(1).await?;
     let Some(item) = page.into_iter().flatten().next() else { return Ok(()) };

@@ -33,7 +33,7 @@ export default class Board extends Extension {
     if (!text || [...text].length > TEXT_CHARS_MAX) {
       throw new BadRequest(`The text must have 1 to ${TEXT_CHARS_MAX} characters.`);
     }
-    const message = { text, by: request.visitor ?? request.hook };
+    const message = { text, by: request.visitorName ?? request.hook };
     this.client.call("action:kv.put.v1", { key: KEY, value: JSON.stringify(message) });
     return message;
   }

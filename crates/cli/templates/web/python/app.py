@@ -30,6 +30,6 @@ class Board(Extension):
         text = request.form()["text"].strip()
         if not 1 <= len(text) <= TEXT_CHARS_MAX:
             raise BadRequest(f"The text must have 1 to {TEXT_CHARS_MAX} characters.")
-        message = {"text": text, "by": request.visitor or request.hook}
+        message = {"text": text, "by": request.visitor_name or request.hook}
         self.client.action.kv_put({"key": KEY, "value": json.dumps(message)})
         return Response.json(message)

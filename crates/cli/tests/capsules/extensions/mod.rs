@@ -153,7 +153,7 @@ fn user_signed_key_rotation_moves_extension_grants() {
     house.says("key new own");
     house.says("grant own sys/get");
     house.says("grant own sys/put|delete --prefix /.althing");
-    house.says("keys rotate --key own");
+    house.says("realm-keys rotate --key own");
     let after = house.json("extension list x");
     assert!(after["key"] != before["key"] && after["needs_rekey"] == false, "{after}");
     assert_eq!(after["grants"], before["grants"]);

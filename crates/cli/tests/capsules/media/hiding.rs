@@ -60,7 +60,7 @@ fn companions_replace_nothing_and_may_be_moved_again() {
     assert_private(&house, "a.xmp", "older");
     assert_eq!(house.bytes(&format!("{ANN} file get '/home/ann/a (2).xmp'")), b"a.xmp");
 
-    // Older clients move a folder file by file.
+    // A client may move a folder file by file.
     let input = json!({"from": "/nas/@eaDir/a.jpg/XL.jpg", "to": "/home/ann/@eaDir/a.jpg/XL.jpg"});
     house.says(&format!("{ANN} ops call action:capsule.move.v1 '{input}'"));
     assert_private(&house, "@eaDir/a.jpg/XL.jpg", "@eaDir/a.jpg/XL.jpg");

@@ -161,6 +161,7 @@ fn a_phone_is_refused_rather_than_shown_fewer_photos() {
     house.down();
     house.says("restore saved --words words --yes");
     house.up(&[]);
+    house.says("open --yes");
     let refused = phone.at(&house.user).send("PROPFIND /cam/", &[], "");
     assert!(refused.status == 403 && refused.body.contains("restored"), "{}", refused.body);
     house.soon("status", "ann/phone is paused");
@@ -178,7 +179,7 @@ fn a_phone_is_refused_rather_than_shown_fewer_photos() {
 
 #[test]
 fn a_restore_ends_passwords_and_says_who_has_access() {
-    check_access_after("backup saved", "restore saved --yes");
+    check_access_after("backup saved --unencrypted", "restore saved --yes");
 }
 
 #[test]
@@ -187,7 +188,7 @@ fn a_restore_of_a_snapshot_ends_passwords_too() {
 }
 
 fn check_access_after(save: &str, restore: &str) {
-    const REMINDER: &str = "may have access again";
+    const REMINDER: &str = "is closed since it was restored";
     let mut house = household();
     let laptop = device(&house.user, &house.json("--token-file ann password new laptop"));
     house.says("share new /docs --out guest");
@@ -196,6 +197,10 @@ fn check_access_after(save: &str, restore: &str) {
     let said = house.says(restore);
     assert!(said.contains("  ann\n  ben") && said.contains("1 shared link"), "{said}");
     house.up(&[]);
+    house.soon("status", REMINDER);
+    assert!(laptop.at(&house.user).send("GET /docs/a", &[], "").body.contains(REMINDER));
+    house.ends("--token-file guest file get /docs/a", 5, REMINDER);
+    house.says("open --yes");
     let refused = laptop.at(&house.user).send("GET /docs/a", &[], "");
     assert!(refused.status == 401 && refused.body.contains("restored"), "{}", refused.body);
     let desk = device(&house.user, &house.json("--token-file ann password new desk"));
@@ -203,10 +208,7 @@ fn check_access_after(save: &str, restore: &str) {
     let listed = house.says("password list");
     assert!(listed.contains("desk") && !listed.contains("laptop"), "{listed}");
     house.says("log verify");
-
-    house.soon("status", REMINDER);
-    house.says("kv put /.althing/access-reviewed yes");
-    assert!(!house.says("status").contains(REMINDER));
+    assert!(!house.run("status").out.contains(REMINDER));
 }
 
 #[test]

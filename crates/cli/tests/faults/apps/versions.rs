@@ -54,7 +54,9 @@ fn move_by_backup(old: House) -> House {
     let new = User::new();
     new.says(&["restore", &backup, "--words", &words]);
     drop(old);
-    House::of(new, &[])
+    let house = House::of(new, &[]);
+    house.says("open --yes");
+    house
 }
 
 #[test]

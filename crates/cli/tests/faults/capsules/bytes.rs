@@ -83,7 +83,7 @@ async fn corrupt_truncated_or_swapped_chunk_fails_reads_and_is_not_reused() {
     assert!(http.needs("capsules-damaged"));
     for path in all {
         http.get(path).refused(500, "damaged on every node");
-        assert!(node.user.fails(&["capsule", "get", path, "out"]).2.contains("damaged"));
+        assert!(node.user.fails(&["file", "get", path, "out"]).2.contains("damaged"));
         http.put(path, path.as_bytes()).ok();
         assert_eq!(http.get(path).ok(), path.as_bytes());
     }

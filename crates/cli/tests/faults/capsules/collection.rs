@@ -126,14 +126,14 @@ async fn clock_a_year_ahead_does_not_purge_the_trash() {
     let http = cluster.machines[0].http();
     let bytes = noise(9, MIB);
     http.put("/photo", &bytes).ok();
-    user.says(&["capsule", "rm", "/photo"]);
-    let is_listed = || user.says(&["capsule", "list", "--deleted"]).contains("/photo");
+    user.says(&["file", "rm", "/photo"]);
+    let is_listed = || user.says(&["file", "list", "--deleted"]).contains("/photo");
     until("the trash has the photo", async || is_listed()).await;
 
     clock.shift(YEAR);
     assert_eq!(http.sum("action:capsule.gc.v1", "freed_bytes"), 0);
     assert!(is_listed());
     clock.shift(0);
-    user.says(&["capsule", "undelete", "/photo"]);
+    user.says(&["file", "undelete", "/photo"]);
     assert!(http.get("/photo").ok() == bytes);
 }

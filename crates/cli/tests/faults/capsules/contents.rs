@@ -105,7 +105,7 @@ async fn nodes_stay_consistent_through_corruption_restarts_and_gc() {
     a_waiting_node_stops_and_fetches_while_it_starts(&mut cluster).await;
 
     let last = http.count_all(BOOK, &book);
-    cluster.machines[0].user.says(&["keys", "rotate"]);
+    cluster.machines[0].user.says(&["realm-keys", "rotate"]);
     write_report(&cluster.machines[1].user);
     http.remove(BOOK);
     cluster.agree().await;
@@ -274,7 +274,7 @@ fn observer_falls_back_to_light_mode_without_the_realm_keys() {
     let reached = ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0"];
     let _node = start(&member, &[&["up", "--set", "http.names=127.0.0.1"], &reached[..]].concat());
     deploy(&member);
-    assert_eq!(member.run_with(&["capsule", "put", "-", BOOK], b"two words\n").code, 0);
+    assert_eq!(member.run_with(&["file", "put", "-", BOOK], b"two words\n").code, 0);
     let ((full, _full), (light, running)) = (observer(&member, true), observer(&member, false));
     follows(&light, &member, "off");
     assert_eq!(light.json(&["status"]).get("went_light"), None);
@@ -282,7 +282,7 @@ fn observer_falls_back_to_light_mode_without_the_realm_keys() {
     let args = json!({"path": BOOK}).to_string();
     assert_eq!(member.fails(&["call", "wc", "count", &args]).1, "guest-failed");
     member.says(&["call", "wc", "count", &args, "--capsule", &BOOK[1..]]);
-    member.says(&["keys", "rotate"]);
+    member.says(&["realm-keys", "rotate"]);
     write_report(&member);
     follows(&full, &member, "on");
     assert_eq!(report(&full), report(&member));

@@ -32,7 +32,7 @@ async fn data_survives_corruption_a_lost_folder_and_a_lost_machine() {
 
     cluster.machines[2].kill();
     cluster.agree_on_leader().await;
-    cluster.machines[0].user.says(&["remove", "3", "--yes"]);
+    cluster.machines[0].user.says(&["member", "remove", "3", "--yes"]);
     assert_eq!(one.metric("keys"), 2, "a removal rotates the keys");
     let new = cluster.add(Machine::new(&[])).await;
     one.settle().await;

@@ -167,7 +167,7 @@ async fn faults_give_the_default_and_a_warning(cluster: &Cluster) {
     }
     assert!(http.metric("placement_warnings_total") >= faults.len());
     assert!(node.log().matches("placement: using the default").count() < faults.len() / 2);
-    assert!(node.user.says(&["capsule", "explain", "/loop"]).contains("the default applies"));
+    assert!(node.user.says(&["file", "explain", "/loop"]).contains("the default applies"));
     // The program counts its calls, but each call has a fresh instance.
     for path in ["/memory/a", "/memory/b", "/memory/c"] {
         let new = written(cluster, 1, || drop(http.put(path, path.as_bytes()).ok())).await;
@@ -207,10 +207,9 @@ async fn the_decision_comes_before_the_first_chunk(cluster: &Cluster) {
     let size = 4 * MIB + 7;
     let file = user.path("film");
     fs::write(&file, noise(1, size)).unwrap();
-    let named = ["capsule", "put", file.to_str().unwrap(), "/films/named"];
+    let named = ["file", "put", file.to_str().unwrap(), "/films/named"];
     let named = [&named[..], &["--type", "video/mp4", "--meta", "by=Ann & Bo"]].concat();
-    let piped =
-        || user.run_with(&["capsule", "put", "-", "/films/piped.mp4"], &noise(3, size)).code;
+    let piped = || user.run_with(&["file", "put", "-", "/films/piped.mp4"], &noise(3, size)).code;
     let puts: [(&str, usize, &dyn Fn()); 3] = [
         ("/films/named", size, &|| drop(user.says(&named))),
         ("/films/http.mp4", size, &|| drop(http.put("/films/http.mp4", &noise(2, size)).ok())),
@@ -234,7 +233,7 @@ async fn the_decision_comes_before_the_first_chunk(cluster: &Cluster) {
             assert_eq!(forms(&new)[member.as_u64().unwrap() as usize - 1], format!("2+1.{index}"));
         }
     }
-    let said = user.says(&["capsule", "explain", "/films/named"]);
+    let said = user.says(&["file", "explain", "/films/named"]);
     for words in ["erasure 2+1", "the same decision", "by=Ann & Bo", "room=hall", "shard 3 of 2+1"]
     {
         assert!(said.contains(words), "{said}");
@@ -325,13 +324,10 @@ async fn parts_of_s3_lie_where_the_whole_will(cluster: &Cluster, address: &str) 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn missing_program_is_reported_and_does_not_block_puts() {
     let mut node = Machine::new(&[]);
-    node.user.says(&["init", "--semantics", "1"]);
     node.start().await;
     let http = node.http();
     let user = &node.user;
     let set = |program| json!({"prefix": "/", "policy": {"placement": program}});
-    http.try_call("action:policy.set.v1", set("unruly")).refused(409, "`althing semantics 2`");
-    node.switch(&[]).await;
     http.try_call("action:policy.set.v1", set("unruly")).refused(404, "`althing deploy` adds it");
     user.deploy("relay");
     http.try_call("action:policy.set.v1", set("relay")).refused(400, "is not a placement program");
@@ -360,9 +356,9 @@ async fn missing_program_is_reported_and_does_not_block_puts() {
         warning(&node, "/memory-no-image");
     }
     assert!(fetches(&node) < 4, "each put has asked for the image");
-    let said = node.user.says(&["capsule", "explain", "/memory"]);
+    let said = node.user.says(&["file", "explain", "/memory"]);
     assert!(said.contains("not possible: image"), "{said}");
     node.user.says(&["disable", "unruly"]);
-    node.user.says(&["remove", "unruly", "--yes"]);
+    node.user.says(&["program", "remove", "unruly", "--yes"]);
     assert!(warning(&node, "/memory-removed").contains("is not in this realm"));
 }

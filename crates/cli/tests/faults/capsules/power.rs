@@ -3,14 +3,8 @@
 use super::{HttpClients as _, noise};
 use crate::preload;
 use althing_harness::Machine;
-use std::{
-    collections::HashSet,
-    fs,
-    os::unix::fs::{MetadataExt as _, symlink},
-    path::Path,
-    sync::mpsc,
-    thread,
-};
+use std::{collections::HashSet, fs, os::unix::fs::symlink, path::Path, sync::mpsc, thread};
+use walkdir::os::unix::MetadataExt as _;
 
 /// Records in `NOTES/flushed` what each flush under `capsules` makes durable: a file's size, or a folder's names. A
 /// flush fails if its path matches the target of the symbolic link `NOTES/fail`.

@@ -36,7 +36,7 @@ async fn until_health(http: &Http, what: &str, test: impl Fn(&Value) -> bool) ->
 }
 
 pub(super) fn wait(machine: &Machine) -> Value {
-    machine.user.json(&["capsule", "health", "--wait", "--within", "2m"])
+    machine.user.json(&["file", "health", "--wait", "--within", "2m"])
 }
 
 /// Counts the chunks on the running machines by layout, like `2+1` or `3 copies`. A stripe with a missing or duplicate
@@ -218,7 +218,7 @@ async fn copies_stay_until_all_shards_exist_and_lost_capsules_are_listed() {
     fs::rename(shards(1), &attic).unwrap();
     fs::remove_dir_all(shards(2)).unwrap();
     until_health(&nodes[0], "the capsules are lost", |it| it["lost"]["count"] == 12).await;
-    let ran = cluster.machines[0].user.run(&["capsule", "health"]);
+    let ran = cluster.machines[0].user.run(&["file", "health"]);
     assert!(ran.code == 1 && ran.out.contains("lost: 12 capsules\n  /cold/00\n"), "{ran:?}");
     assert_eq!((nodes[1].get("/plain").ok(), nodes[0].gc()), (b"has three copies".to_vec(), 0));
     assert!(disk(&cluster.machines[0]).len() == 13);
@@ -270,7 +270,7 @@ async fn data_is_rebalanced_to_a_new_member_once_placement_is_stable() {
     wait(&cluster.machines[0]);
     assert_eq!(census(&cluster).into_keys().collect::<Vec<_>>(), ["1+1", "2 copies"]);
     place(&cluster, "/cold", "1").await;
-    cluster.machines[0].user.says(&["remove", "2", "--yes"]);
+    cluster.machines[0].user.says(&["member", "remove", "2", "--yes"]);
     cluster.machines.pop();
     assert_readable(&http, &files);
 }

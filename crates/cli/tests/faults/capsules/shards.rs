@@ -194,7 +194,7 @@ async fn bucket_can_store_shards_and_a_full_disk_does_not_fail_puts() {
     let mut cluster = Cluster::on(vec![Machine::new(&[]), in_bucket, Machine::new(&[])]).await;
     let [one, two] = [0, 1].map(|place| cluster.machines[place].http());
     place(&cluster, "/coded", "2+1").await;
-    let objects = || server.user.says(&["capsule", "list", "/parts", "--recursive"]);
+    let objects = || server.user.says(&["file", "list", "/parts", "--recursive"]);
 
     let bytes = noise(4, 2 * MIB);
     one.put("/plain", &bytes).ok();

@@ -16,7 +16,6 @@ fn summaries(user: &User, filters: &[&str]) -> Vec<String> {
 
 /// Grants the key `camera` write access, uploads two photos with it and revokes the grant. Returns the grant's id.
 fn camera_puts_photos(user: &User) -> u64 {
-    // The released binary does not accept key names in grants.
     let camera = format!("key:{}", user.json(&["key", "new", "camera"])["key"].as_str().unwrap());
     let grant = user.json(&["grant", &camera, "sys/put", "--prefix", "/photos"])["id"].clone();
     for path in ["/photos/a", "/photos/b"] {
@@ -81,34 +80,4 @@ async fn audit_filters_records_and_explains_its_output() {
     assert!(
         user.fails(&["audit", "--token-file", token, "--replay"]).2.contains("sys/log_explain")
     );
-}
-
-/// `cargo xtask test-upgrade` finds its tests by the name of this module.
-mod upgrade {
-    use super::*;
-    use crate::upgrade::released_machine;
-
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-    async fn replay_recovers_grants_and_the_old_release_can_still_open_the_data() {
-        let mut machine = released_machine(&[]);
-        machine.start().await;
-        let grant = camera_puts_photos(&machine.user);
-        // The second round reads a file that the released binary wrote to after it already contained audit notes.
-        for round in ["/notes/1", "/notes/2"] {
-            machine.exchange(althing_harness::present_binary()).await;
-            let user = &machine.user;
-            user.says(&["kv", "put", round, "x"]);
-            assert!(
-                records(user, &["--path", "/notes"]).iter().all(|one| one["grants"].is_array())
-            );
-            assert!(user.run(&["audit", "--by", "camera"]).err.contains("add --replay"));
-            let replayed = records(user, &["--grant", &grant.to_string(), "--replay"]);
-            let grants: Vec<_> = replayed.iter().map(|record| &record["grants"]).collect();
-            assert_eq!(grants, [&json!([grant]); 2]);
-            machine.exchange(crate::upgrade::released()).await;
-            machine.user.says(&["kv", "put", "/old", "x"]);
-            machine.user.says(&["log", "verify"]);
-        }
-    }
 }

@@ -76,7 +76,9 @@ async fn sharded_cluster_is_restored_on_a_new_machine_from_the_recovery_words() 
     assert!(audit["under"][0].is_object(), "{audit}");
     new.user.says(&["key", "import", "paper", "--words", text(&words)]);
     new.user.says(&["--key", "paper", "grant", "role:guest", "sys/get"]);
-    new.user.says(&["keys", "rotate"]);
+    new.user.says(&["realm-keys", "rotate"]);
+    assert!(new.user.fails(&["invite"]).2.contains("althing open"));
+    new.user.says(&["open", "--yes"]);
 
     let mut cluster =
         Cluster { machines: vec![new], key: althing_protocol::SecretKey::from_seed(&[1; 32]) };
@@ -85,7 +87,7 @@ async fn sharded_cluster_is_restored_on_a_new_machine_from_the_recovery_words() 
     cluster.verify();
     let http = cluster.machines[joined].http();
     until("the new member opens capsules", async || {
-        cluster.machines[joined].user.run(&["capsule", "get", "/films/two", "-"]).out == "short"
+        cluster.machines[joined].user.run(&["file", "get", "/films/two", "-"]).out == "short"
     })
     .await;
     assert!(http.get("/films/one").ok() == film);
@@ -100,7 +102,10 @@ async fn restoring_a_corrupt_or_foreign_backup_changes_nothing() {
     let bad = text(&bad);
     old.user.says(&["kv", "put", "/note", "before"]);
     old.http().put("/photo", &noise(2, 200_000)).ok();
-    warns(&old.user.json(&["backup", text(&old.user.path("open"))]), "althing key recovery");
+    warns(
+        &old.user.json(&["backup", text(&old.user.path("open")), "--unencrypted"]),
+        "althing key recovery",
+    );
     old.user.says(&["key", "recovery", "--out", words]);
     old.user.says(&["backup", file]);
     let whole = fs::read(file).unwrap();
@@ -158,8 +163,9 @@ async fn restoring_a_corrupt_or_foreign_backup_changes_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn truncated_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore() {
-    let old = Machine::new(althing_harness::SHORT_LOG);
-    old.user.says(&["init", "--semantics", "1"]);
+    let mut old = Machine::new(althing_harness::SHORT_LOG);
+    old.set("backup.unencrypted=true");
+    old.user.says(&["init"]);
     let settings = "[http]\nlisten = \"192.0.2.1:3000\"\n[limits]\nburst = 4321\n";
     old.user.write("data/config/host.toml", settings);
     old.user.write("data/pages/wall/index.html", "<p>hello");

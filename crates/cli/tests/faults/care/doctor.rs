@@ -208,7 +208,7 @@ async fn doctor_reports_faults_on_other_members() {
     for n in 0..3 {
         cluster.machines[0].http().put(&format!("/photos/{n}"), &noise(n, 100_000)).ok();
     }
-    cluster.machines[0].user.says(&["capsule", "health", "--wait", "--within", "2m"]);
+    cluster.machines[0].user.says(&["file", "health", "--wait", "--within", "2m"]);
     let mut watch = cluster.machines[0].user.start(&["status", "--watch"]);
     let mut until_said = |words: &str| while !watch.line().to_string().contains(words) {};
     until_said("Nothing is broken, but the files have no backup.");

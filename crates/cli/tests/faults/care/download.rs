@@ -26,7 +26,8 @@ fn get_prompts_before_overwriting_local_edits() {
         assert!(!asks("n\n"), "an earlier download is no edit: {get}");
 
         edit();
-        house.says(&get);
-        assert_eq!(house.read("docs/letter.txt"), b"stored", "scripts work as before");
+        house.ends(&get, 2, "confirm with --yes");
+        house.says(&format!("{get} --yes"));
+        assert_eq!(house.read("docs/letter.txt"), b"stored");
     }
 }

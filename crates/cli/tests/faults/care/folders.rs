@@ -31,6 +31,12 @@ int rename(const char *from, const char *to) {
 }
 "#;
 
+/// Like a dataset that forbids `chmod`.
+const NAS: &str = r#"
+#include <errno.h>
+int chmod(const char *path, unsigned mode) { errno = EPERM; return -1; }
+"#;
+
 /// A machine whose data directory is a link to the top of a new disk.
 struct OnDisk {
     machine: Machine,
@@ -58,7 +64,7 @@ fn names(dir: &Path) -> Vec<String> {
 fn back_up(machine: &Machine) -> String {
     let backup = machine.user.path("one.backup").display().to_string();
     machine.http().put("/photo", b"picture").ok();
-    machine.user.says(&["backup", &backup]);
+    machine.user.says(&["backup", &backup, "--unencrypted"]);
     backup
 }
 
@@ -130,6 +136,36 @@ async fn a_restore_that_is_killed_at_any_rename_can_be_repeated() {
         assert!(new.http().get("/photo").ok() == b"picture", "step {step}");
     }
     assert!(was_half_moved);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_over_a_realm_that_is_killed_at_any_rename_leaves_one_of_the_two() {
+    let mut node = alone(&[]).await;
+    let backup = back_up(&node);
+    let killer = preload::library(&node.user.path(""), KILLER, "_GNU_SOURCE");
+    let mut was_between = false;
+    for step in 1_u32.. {
+        node.terminate();
+        let mut restore = node.user.command(&["restore", &backup, "--yes"]);
+        restore.env("LD_PRELOAD", &killer).env("KILL_AT", step.to_string());
+        let was_killed = restore.output().unwrap().status.signal().is_some();
+        was_between |= !node.data().join("realm").exists();
+        node.start().await;
+        assert!(node.http().get("/photo").ok() == b"picture", "step {step}");
+        if !was_killed {
+            break;
+        }
+    }
+    assert!(was_between);
+}
+
+#[test]
+fn a_dataset_that_forbids_chmod_is_named() {
+    let user = User::new();
+    fs::create_dir(user.path("data")).unwrap();
+    let nas = preload::library(&user.path(""), NAS, "_GNU_SOURCE");
+    let ran = Ran::from(user.command(&["init"]).env("LD_PRELOAD", nas).output().unwrap());
+    assert!(ran.err.contains("ACL mode") && !ran.err.contains("chown"), "{ran:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

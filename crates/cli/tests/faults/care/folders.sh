@@ -51,8 +51,8 @@ althing grant "key:$(ada key show founder)" sys/put
 ada --key founder outbox flush
 ada --key founder --later kv put /a 2
 
-says "sudo install -d -o althing /srv/usb" althing backup /srv/usb/
+says "sudo install -d -o althing /srv/usb" althing backup /srv/usb/ --unencrypted
 install -d -o althing /srv/usb
-althing backup /srv/usb/
+althing backup /srv/usb/ --unencrypted
 says "use sudo" ada backup /srv/usb/ --check
 althing backup /srv/usb/ --check

@@ -60,7 +60,7 @@ fn init_prints_recovery_words_only_on_a_terminal_or_with_the_flag() {
 #[test]
 fn recovery_key_can_be_added_later_and_its_words_suffice_to_grant() {
     let user = User::new();
-    does(&user, "init --semantics 1");
+    does(&user, "init");
     let _node = user.up();
     refused(&user, "key recovery --check", "not-found", "althing key recovery");
     refused(&user, "key revoke founder", "conflict", "althing key recovery");

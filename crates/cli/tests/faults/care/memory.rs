@@ -1,52 +1,15 @@
 //! Tests a node under a hard memory limit, as on a small board.
 
 use super::package::few_built_packages;
+use crate::cgroup::Cgroup;
 use althing_harness::{Machine, User, until};
 use std::{
     fs::{self, File},
     path::{Path, PathBuf},
-    process::{self, Command},
+    process::Command,
 };
 
 const LIMIT_BYTES: u64 = 300 << 20;
-
-/// A cgroup with a memory limit and no swap.
-struct Cgroup(PathBuf);
-
-impl Cgroup {
-    fn new() -> Self {
-        let groups = fs::read_to_string("/proc/self/cgroup").unwrap();
-        let own = groups.lines().find_map(|line| line.split_once(":memory:"));
-        // In cgroup v2, a group that contains processes cannot have children with limits.
-        let (parent, limit, swap) = match own {
-            Some((_, own)) => (format!("memory{own}"), "limit_in_bytes", "swappiness"),
-            None => (".".to_owned(), "max", "swap.max"),
-        };
-        let dir = PathBuf::from(format!("/sys/fs/cgroup/{parent}/althing-{}", process::id()));
-        fs::create_dir(&dir).unwrap();
-        fs::write(dir.join(format!("memory.{limit}")), LIMIT_BYTES.to_string()).unwrap();
-        // The file does not exist on kernels without swap support.
-        fs::write(dir.join(format!("memory.{swap}")), "0").ok();
-        Self(dir)
-    }
-
-    fn launcher(&self) -> Vec<String> {
-        let enter = format!(r#"echo $$ >{}/cgroup.procs && exec "$@""#, self.0.display());
-        ["sh", "-c", &enter, "sh"].map(str::to_owned).to_vec()
-    }
-
-    fn has_killed_nothing(&self) -> bool {
-        let read = |file| fs::read_to_string(self.0.join(file));
-        let events = read("memory.oom_control").or_else(|_| read("memory.events")).unwrap();
-        events.lines().any(|line| line == "oom_kill 0")
-    }
-}
-
-impl Drop for Cgroup {
-    fn drop(&mut self) {
-        fs::remove_dir(&self.0).ok();
-    }
-}
 
 /// Bundles the shipped plugins and precompiled interpreter into a binary, like `cargo xtask dist`.
 fn distributed(user: &User) -> PathBuf {
@@ -66,7 +29,7 @@ fn distributed(user: &User) -> PathBuf {
 
 #[tokio::test]
 async fn low_memory_voter_reads_sensors_and_compiles_python_without_dropping_out() {
-    let cgroup = Cgroup::new();
+    let cgroup = Cgroup::with_memory(LIMIT_BYTES);
     let machine = Machine::new(&[
         "board.kind=simulated",
         "polling.interval_seconds=1",
@@ -88,7 +51,8 @@ async fn low_memory_voter_reads_sensors_and_compiles_python_without_dropping_out
 
     // The larger machine is the leader, but the small one must still execute every call.
     let mut large = Machine::new(&[]);
-    large.join(machine.user.json(&["invite", "--owner"])["token"].as_str().unwrap()).await;
+    let invitation = machine.user.json(&["invite", "--owner", "--role", "voter"]);
+    large.join(invitation["token"].as_str().unwrap()).await;
     until("the large machine leads", || {
         (machine.user.run(&["transfer-leader", "2"]).code == 0).then_some(())
     });

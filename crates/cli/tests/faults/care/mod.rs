@@ -10,5 +10,6 @@ mod memory;
 mod metrics;
 mod package;
 mod recover;
+mod removal;
 mod retries;
 mod schedule;

@@ -13,8 +13,8 @@ fn needs(machine: &Machine) -> String {
 /// Puts a capsule, and waits until each keeper has it.
 fn put_capsule(machine: &Machine, path: &str) {
     machine.user.write("note", &format!("the content of {path}"));
-    machine.user.says(&["capsule", "put", machine.user.path("note").to_str().unwrap(), path]);
-    machine.user.says(&["capsule", "health", "--wait"]);
+    machine.user.says(&["file", "put", machine.user.path("note").to_str().unwrap(), path]);
+    machine.user.says(&["file", "health", "--wait"]);
 }
 
 fn recover(machine: &Machine, flag: &str) -> Value {
@@ -54,10 +54,11 @@ async fn recovered_nodes_keep_all_writes_reject_each_other_and_accept_a_new_memb
     assert_eq!(recover(three, "--yes")["incomplete"], json!(["/note"]));
 
     two.start().await;
+    two.user.says(&["open", "--yes"]);
     assert_eq!(two.user.says(&["kv", "get", "/before"]), "kept");
-    assert_eq!(two.user.says(&["capsule", "get", "/note", "-"]), "the content of /note");
+    assert_eq!(two.user.says(&["file", "get", "/note", "-"]), "the content of /note");
     two.user.says(&["kv", "put", "/after", "two"]);
-    two.user.says(&["keys", "rotate"]);
+    two.user.says(&["realm-keys", "rotate"]);
     assert!(!needs(two).contains("history"), "{}", needs(two));
     assert!(refusal(one, &["--yes"]).contains("is running without this machine"));
 

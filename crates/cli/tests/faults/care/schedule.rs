@@ -35,7 +35,11 @@ async fn schedule_runs_on_one_member_and_fails_over() {
     let manifests = disk.path().join("b/backups");
     let place = format!("backup.to={}", to.display());
     let settings = [&place, "backup.interval=1s", "backup.keep_last=2", "backup.keep_daily=0"];
-    let scheduled = || Machine::new(&[&settings[..], &["backup.keep_weekly=0"]].concat());
+    let scheduled = || {
+        Machine::new(
+            &[&settings[..], &["backup.keep_weekly=0", "backup.unencrypted=true"]].concat(),
+        )
+    };
     let mut cluster = Cluster::on(vec![Machine::new(&[]), scheduled(), scheduled()]).await;
     let bytes = noise(1, 100_000);
     cluster.machines[0].http().put("/photo", &bytes).ok();
@@ -84,9 +88,6 @@ async fn new_recovery_key_triggers_a_backup_that_replaces_corrupt_packs() {
     let pack = fs::read_dir(to.join("packs")).unwrap().next().unwrap().unwrap().path();
     fs::write(&pack, vec![0; fs::read(&pack).unwrap().len()]).unwrap();
     node.user.says(&["key", "recovery", "--replace", "--out", words.to_str().unwrap()]);
-    // Restart, because a running schedule only polls once a minute.
-    node.terminate();
-    node.start().await;
     until("a backup for the new words", async || number(&node) == 2).await;
     assert!(pack.with_extension("damaged").exists());
     node.user.says(&[
@@ -115,7 +116,7 @@ async fn bucket_backups_require_encryption_and_tolerate_outages() {
     until("the need names the command", async || need(&node).contains("althing key recovery"))
         .await;
 
-    let words = node.user.path("words");
+    let words = server.user.path("words");
     let bytes = noise(2, 100_000);
     node.http().put("/photo", &bytes).ok();
     node.user.says(&["key", "recovery", "--out", words.to_str().unwrap()]);
@@ -130,7 +131,23 @@ async fn bucket_backups_require_encryption_and_tolerate_outages() {
         number(&node) > before && status(&node)["schedule"]["trouble"].is_null()
     })
     .await;
-    node.terminate();
+
+    // Two machines that were never told of the bucket take over.
+    let mut cluster =
+        Cluster { machines: vec![node], key: althing_protocol::SecretKey::from_seed(&[1; 32]) };
+    for _ in 0..2 {
+        cluster.add(Machine::new(&[])).await;
+    }
+    let deputy = &cluster.machines[1];
+    until("it has the realm keys", async || {
+        deputy.user.run(&["doctor"]).out.contains("A schedule writes")
+    })
+    .await;
+    cluster.machines[0].http().put("/after", b"joining").ok();
+    cluster.machines[0].kill();
+    cluster.leader().await;
+    until("a deputy backs up", async || status(&cluster.machines[1])["last"]["member"] != 1).await;
+    drop(cluster);
 
     // A new machine has only environment variables and the recovery words.
     let mut new = Machine::new(&[]);
@@ -147,12 +164,15 @@ async fn bucket_backups_require_encryption_and_tolerate_outages() {
 }
 
 #[tokio::test]
-async fn leader_runs_backups_without_leases_and_a_full_disk_loses_none() {
+async fn a_full_disk_loses_no_backup() {
     let owner = Machine::new(&[]);
     let disk = SmallDisk::of(&owner, 8 * MIB);
     let to = owner.user.path("b");
-    let mut node = Machine::new(&[&format!("backup.to={}", to.display()), "backup.interval=1s"]);
-    node.user.says(&["init", "--semantics", "1"]);
+    let mut node = Machine::new(&[
+        &format!("backup.to={}", to.display()),
+        "backup.interval=1s",
+        "backup.unencrypted=true",
+    ]);
     node.start().await;
     until("a backup", async || number(&node) >= 1).await;
     disk.fill(MIB);
@@ -174,4 +194,38 @@ async fn leader_runs_backups_without_leases_and_a_full_disk_loses_none() {
     assert!(node.refuses_to_start().await.contains("not an absolute path"));
     node.set("backup.interval=daily");
     assert!(node.refuses_to_start().await.contains("backup.interval"));
+}
+
+#[tokio::test]
+async fn an_owner_changes_the_schedule_at_any_machine() {
+    let mut cluster = Cluster::of(1).await;
+    cluster.add_owner(Machine::new(&[])).await;
+    let [first, second] = &mut cluster.machines[..] else { panic!("two machines") };
+    let to = first.user.path("b").display().to_string();
+    first.user.says(&["key", "recovery"]);
+    first.user.says(&["config", "set", "backup.to", &to]);
+    until("the first backup", async || status(second)["settings"]["next_us"].is_number()).await;
+    let shown = status(second)["settings"].take();
+    assert_eq!((&shown["member"], &shown["is_reached_here"]), (&json!(1), &json!(false)));
+    assert!(second.user.fails(&["backup"]).2.contains("is on machine 1"));
+    second.http().call("action:backup.request.v1", json!({}));
+    until("the requested backup", async || number(second) == 2).await;
+
+    let set = |input| second.http().try_call("action:backup.schedule.v1", input);
+    set(json!({"to": "nope", "at": "13:00"})).refused(400, "not an absolute path");
+    assert_eq!(status(second)["settings"]["at"], "");
+    second.user.says(&["config", "set", "backup.at", "04:30"]);
+    set(json!({"keep_last": 1, "revision": shown["revision"]})).refused(409, "in the meantime");
+
+    // Its own file still has the old hour.
+    first.terminate();
+    first.start().await;
+    first.user.says(&["config", "set", "backup.keep_last", "5"]);
+    let shown = status(first)["settings"].take();
+    assert_eq!(
+        [&shown["to"], &shown["at"], &shown["keep_last"]],
+        [&json!(to), &json!("04:30"), &json!(5)]
+    );
+    second.http().call("action:backup.unschedule.v1", json!({}));
+    until("the schedule has ended", async || status(first)["settings"].is_null()).await;
 }

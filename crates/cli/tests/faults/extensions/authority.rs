@@ -16,6 +16,9 @@ async fn every_operation_is_denied_without_grants() {
     // denials.
     let connecting = [":http.", ":credentials.connect.", ":mail.connect.", ":mail.fetch."];
     all.operations.retain(|one| !connecting.iter().any(|part| one.name.contains(part)));
+    // This one has no example, since whoever copied it would hand the realm to that key.
+    let adopt = all.operations.iter_mut().find(|one| one.name == "action:recovery.adopt.v1");
+    adopt.unwrap().example = Some(json!({"key": "11".repeat(32)}));
     let mut wrong = Vec::new();
     for some in all.operations.chunks(50) {
         let steps: Value = some
@@ -46,6 +49,8 @@ async fn extension_cannot_change_realm_rules_even_with_all_grants() {
     let topics = [
         "grant",
         "role",
+        "private",
+        "invitation",
         "member",
         "node",
         "leader",
@@ -94,7 +99,14 @@ async fn extension_cannot_change_realm_rules_even_with_all_grants() {
         machine.http().probe("all").install(json!({"settings": {"init": steps}})).lines("info");
     assert_eq!((answers.len(), machine.http().keys("/open")), (steps.len() - 1, 1));
     for (step, answer) in steps.iter().zip(answers) {
-        assert!(answer.contains("no grant can allow an extension to do this"), "{step}: {answer}");
+        let is_for_local = all.operations.iter().any(|operation| {
+            step["ask"][0] == operation.name && operation.summary.ends_with("for the caller local.")
+        });
+        let reason = match is_for_local {
+            true => "only the caller local may do this",
+            false => "no grant can allow an extension to do this",
+        };
+        assert!(answer.contains(reason), "{step}: {answer}");
     }
 }
 

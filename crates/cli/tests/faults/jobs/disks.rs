@@ -51,5 +51,5 @@ async fn worker_with_a_full_disk_fails_the_attempt_without_a_partial_result() {
 
     disk.empty();
     each_took_effect_once(&mut cluster, 1).await;
-    assert_eq!(cluster.running().user.says(&["capsule", "get", "/results/1-full"]), "full");
+    assert_eq!(cluster.running().user.says(&["file", "get", "/results/1-full"]), "full");
 }

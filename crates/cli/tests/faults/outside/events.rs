@@ -52,9 +52,8 @@ impl Probe {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn users_and_extensions_receive_only_granted_topics_at_semantics_1() {
+async fn users_and_extensions_receive_only_granted_topics() {
     let mut machine = Machine::new(&[]);
-    machine.user.says(&["init", "--semantics", "1"]);
     machine.start().await;
     let http = machine.http();
     let to_answer = json!([{"operations": [PUBLISH], "topics": ["door"], "reason": "To test."}]);
@@ -107,9 +106,6 @@ async fn users_and_extensions_receive_only_granted_topics_at_semantics_1() {
     ] {
         http.try_call(operation, input).refused(400, words);
     }
-    let single = json!({"single": true});
-    let refused = http.probe("one").try_stage(&crate::extensions::probe(), single, Value::Null);
-    refused.refused(409, "althing semantics 2");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -26,7 +26,7 @@ fn shown(user: &User, name: &str, ready: impl Fn(&Value) -> bool) -> Value {
 }
 
 fn put(user: &User, path: &str, bytes: &[u8]) {
-    let ran = user.run_with(&["capsule", "put", "-", path], bytes);
+    let ran = user.run_with(&["file", "put", "-", path], bytes);
     assert_eq!(ran.code, 0, "{ran:?}");
 }
 
@@ -58,7 +58,7 @@ fn receipts_are_extracted_from_mail_with_and_without_a_model() {
 fn check_samples(user: &User) {
     let folder = user.path("receipts").display().to_string();
     user.says(&["receipts", "samples", &folder, "--mails", "--seed", "1", "--count", "4"]);
-    user.says(&["capsule", "put", &folder, "/"]);
+    user.says(&["file", "put", &folder, "/"]);
     until_counted(user, 4);
     let truths = fs::read(user.path("receipts/.truth.json")).unwrap();
     let truths: Value = serde_json::from_slice(&truths).unwrap();
@@ -120,7 +120,7 @@ fn check_attachments(user: &User) {
     assert!(user.says(&["ocr", "--capsule", path]).contains(&merchant), "{first}");
     put(user, path, b"changed by a person");
     assert_eq!(unpack(), first);
-    assert_eq!(user.says(&["capsule", "get", path, "-"]), "changed by a person");
+    assert_eq!(user.says(&["file", "get", path, "-"]), "changed by a person");
     for (input, words) in [
         (json!({"path": path}), "is not an email"),
         (json!({"path": "/receipts/a/two.eml", "only": [3]}), "has 2 attachments"),

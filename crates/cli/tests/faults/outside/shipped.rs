@@ -87,7 +87,7 @@ async fn manifest_limits_open_jobs_and_remove_cleans_up_everything_but_entries()
     assert_eq!(credentials(json!({"extension": "busy"})), 1);
 
     // After rotation, the jobs belong to the extension's old key.
-    user.says(&["keys", "rotate"]);
+    user.says(&["realm-keys", "rotate"]);
     remove(&machine, "busy");
     let counts = ["queued", "delayed", "cancelled"].map(|state| jobs(&http, state).len());
     assert_eq!((counts, &jobs(&http, "queued")[0]["id"]), ([1, 0, 3], &json!(1)));

@@ -25,10 +25,6 @@ pub(super) enum Fault {
 }
 
 impl Fault {
-    /// Faults usable with the released binary, which rarely truncates its log and has no extensions.
-    pub(super) const BEFORE_THE_UPGRADE: &[Self] =
-        &[Self::Kill, Self::KillAll, Self::Freeze, Self::FullDisk];
-
     /// The subset of faults that is fast enough for CI.
     pub(super) const OF_THE_SHORT_RUN: &[Self] =
         &[Self::KillAll, Self::Absence, Self::FullDisk, Self::WrongClock];

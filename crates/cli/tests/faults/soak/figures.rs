@@ -61,10 +61,9 @@ impl Figures {
     }
 
     pub(super) fn end(&mut self, plan: &Plan, took: Duration) {
-        let first = if plan.released.is_some() { "the released binary" } else { "this binary" };
         let seed = plan.seed;
         let seconds = took.as_secs();
-        self.head = format!("seed {seed}, {seconds} s, upgraded from {first} at semantics 1");
+        self.head = format!("seed {seed}, {seconds} s");
     }
 
     pub(super) fn agrees(&self) -> bool {

@@ -9,7 +9,7 @@ use crate::{
 use althing_client::{Client, Endpoint, Options, Token};
 use althing_harness::{Cluster, Machine, SHORT_LOG};
 use althing_testing::until;
-use std::{fs, path::PathBuf, time::Duration};
+use std::{fs, path::PathBuf};
 use tempfile::TempDir;
 
 pub(super) const NODES: usize = 3;
@@ -22,10 +22,9 @@ const AHEAD_US_MAX: u64 = 60_000_000;
 /// The message of a node that exits because its disk is full.
 const NO_SPACE: &str = "No space left";
 
-/// Settings that the released binary also supports.
-const SETTINGS: &[&str] = &[SHORT_LOG[0], "data.disk_low_water_bytes=8388608"];
-/// Settings added by the upgrade.
-const NEW_SETTINGS: &[&str] = &[
+const SETTINGS: &[&str] = &[
+    SHORT_LOG[0],
+    "data.disk_low_water_bytes=8388608",
     "board.kind=simulated",
     "capsules.reserve_bytes=1048576",
     "worker.slots=2",
@@ -41,13 +40,13 @@ pub(super) struct House {
     /// Offset applied to all clocks, in seconds.
     leapt: i64,
     extension_version: u32,
-    /// Copies of the binaries and the extension, so that a concurrent build cannot affect the run.
+    /// Copies of the binary and the extension, so that a concurrent build cannot affect the run.
     copies: TempDir,
     logs: Option<PathBuf>,
 }
 
 impl House {
-    /// Creates a three-voter cluster at semantics 1.
+    /// Creates a three-voter cluster, with a board and a worker on each machine.
     pub(super) async fn found(plan: &Plan) -> Self {
         let copies = tempfile::tempdir().unwrap();
         let copy = |from: &PathBuf, name: &str| {
@@ -58,20 +57,22 @@ impl House {
         for name in ["vault.wasm", "vault.toml"] {
             copy(&format!("{TARGET}/extensions/{name}").into(), name);
         }
-        let present = copy(&plan.binary, "althing");
-        let first = plan.released.as_ref().map_or(present, |released| copy(released, "released"));
+        let binary = copy(&plan.binary, "althing");
 
         let mut machines: Vec<_> = (0..NODES).map(|_| Machine::new(SETTINGS)).collect();
         let bytes = DISK_BYTES + DISK_BYTES_A_MINUTE * (plan.length.as_secs() / 60);
         let disks = machines.iter().map(|it| SmallDisk::of(it, bytes)).collect();
         let clocks = machines.iter_mut().map(Clock::of).collect();
-        machines.iter_mut().for_each(|machine| machine.user.binary = first.clone());
-        if plan.released.is_none() {
-            machines[0].user.says(&["init", "--semantics", "1"]);
+        for (place, machine) in machines.iter_mut().enumerate() {
+            machine.user.binary.clone_from(&binary);
+            machine.set(&format!("node.labels={{name=\"board-{}\"}}", place + 1));
+            machine.set(&format!("polling.interval_seconds={}", plan.think().as_secs().max(1)));
         }
+        let cluster = Cluster::on(machines).await;
+        cluster.machines.iter().for_each(|machine| machine.user.give_sensor());
         Self {
             disks,
-            cluster: Cluster::on(machines).await,
+            cluster,
             clocks,
             leapt: 0,
             extension_version: 0,
@@ -95,27 +96,8 @@ impl House {
         .await;
     }
 
-    /// Upgrades each node, adds a board and a worker, then switches to semantics 2. `think` sets the pace of both
-    /// boards and clients.
-    pub(super) async fn upgrade(&mut self, think: Duration) {
-        for (place, machine) in self.cluster.machines.iter_mut().enumerate() {
-            machine.user.binary = self.copies.path().join("althing");
-            machine.user.give_sensor();
-            machine.set(&format!("node.labels={{name=\"board-{}\"}}", place + 1));
-            machine.set(&format!("polling.interval_seconds={}", think.as_secs().max(1)));
-            NEW_SETTINGS.iter().for_each(|setting| machine.set(setting));
-        }
-        self.restart_in_turn().await;
-        self.founder().switch(&[]).await;
-    }
-
     /// Installs the task, the placement program and the extension.
     pub(super) async fn furnish(&mut self) {
-        // Realms created by the released binary lack these two grants.
-        self.insist(&["grant", "local", "sys/put|delete", "--prefix", "/.althing", "--exclusive"])
-            .await;
-        self.insist(&["grant", "role:node", "sys/get|put|delete", "--prefix", "/.althing/nodes"])
-            .await;
         for member in 1..=NODES {
             self.insist(&["role", "add", "worker", &format!("worker@board-{member}")]).await;
         }
@@ -194,7 +176,6 @@ impl House {
     /// Asserts that no skewed clock has advanced the log's time, which cannot go backwards.
     pub(super) async fn check_time_of_log(&mut self) {
         for machine in &mut self.cluster.machines {
-            // The released binary does not report this.
             let ahead_us = machine.status().await.and_then(|it| it["clock_ahead_us"].as_u64());
             assert!(ahead_us < Some(AHEAD_US_MAX), "the log's clock is {ahead_us:?} us ahead");
         }
@@ -254,13 +235,13 @@ impl House {
     }
 
     pub(super) fn until_capsules_are_whole(&self) {
-        self.founder().user.says(&["capsule", "health", "--wait", "--within", "2m"]);
+        self.founder().user.says(&["file", "health", "--wait", "--within", "2m"]);
     }
 
     /// Verifies every node's chains, state and chunks, and asserts that none has panicked.
     pub(super) async fn verify(&mut self, figures: &mut Figures) {
         self.cluster.verify();
-        self.founder().user.says(&["capsule", "verify"]);
+        self.founder().user.says(&["file", "verify"]);
         for machine in &mut self.cluster.machines {
             let log = fs::read_to_string(machine.log_path()).unwrap();
             let panic = log.lines().find(|line| line.contains("panicked at"));

@@ -28,16 +28,12 @@ use work::Workloads;
 
 /// Fixed seed, so that the short run always injects faults in the same order.
 const SHORT_SEED: u64 = 1;
-/// The realm spends `1 / PARTS` of the run at semantics 1.
-const PARTS: u32 = 10;
 
 struct Plan {
     seed: u64,
     /// How long to keep injecting faults. Zero for the short run.
     length: Duration,
     binary: PathBuf,
-    /// The binary that founds the realm, and runs it until the upgrade.
-    released: Option<PathBuf>,
     /// Directory in which to save the nodes' logs.
     logs: Option<PathBuf>,
 }
@@ -51,7 +47,6 @@ impl Plan {
             seed: lots::seed().unwrap_or_else(usual_seed),
             length: Duration::from_secs(minutes * 60),
             binary: path("ALTHING_SOAK_BINARY").unwrap_or(althing_harness::present_binary()),
-            released: path("ALTHING_RELEASED"),
             logs: path("ALTHING_SOAK_LOGS"),
         }
     }
@@ -144,19 +139,14 @@ async fn acknowledged_data_survives_a_week_of_faults() {
     // Each part has its own generator, so that a seed produces the same faults at any speed.
     let mut lots = Lots::of(plan.seed);
     let length = plan.length;
-    let [mut early, mut late, mut of_clients] = [(); 3].map(|()| lots.part());
+    let [mut of_faults, mut of_clients] = [(); 2].map(|()| lots.part());
     let mut soak = Soak::begin(plan).await;
-    if !soak.plan.is_short() {
-        soak.suffer_until(length / PARTS, Fault::BEFORE_THE_UPGRADE, &mut early).await;
-    }
-    soak.say("the upgrade");
-    soak.house.upgrade(soak.plan.think()).await;
     soak.say("boards, capsules, jobs and the extension");
     soak.house.furnish().await;
     soak.crew = Workloads::start(&soak.house, soak.plan.think(), &mut of_clients).await;
     soak.crew.until_each_gets_on().await;
     let deck = if soak.plan.is_short() { Fault::OF_THE_SHORT_RUN } else { Fault::ALL };
-    soak.suffer_until(length, deck, &mut late).await;
+    soak.suffer_until(length, deck, &mut of_faults).await;
     soak.end_the_week().await;
 
     let figures = soak.count().await;

@@ -46,10 +46,12 @@ async fn sole_keeper_is_reported_protected_from_removal_and_recoverable_from_its
         until_status_says(&cluster.machines[1], "If a former member had them, keep its disk").await;
     assert!(!said.contains("nothing is lost"), "{said}");
 
-    cluster.machines[0].start().await;
-    let said = until_status_says(&cluster.machines[0], "The other machines refuse this one").await;
-    assert!(said.contains("keep this disk") && !said.contains("recover --alone"), "{said}");
-    cluster.machines[0].terminate();
+    let removed = &mut cluster.machines[0];
+    if removed.tries_to_start().await {
+        until("the removed node ends", async || removed.has_ended().is_some()).await;
+    }
+    let said = removed.refuses_to_start().await;
+    assert!(said.contains("keep this data directory") && !said.contains("--alone"), "{said}");
 
     let new = cluster.add(Machine::new(&[])).await;
     let [old, new] = [0, new].map(|place| cluster.machines[place].data().join("capsules"));

@@ -12,12 +12,12 @@ use serde_json::json;
 const FORTY_DAYS: i64 = 40 * 86_400;
 
 fn is_in_trash(machine: &Machine) -> bool {
-    machine.user.says(&["capsule", "list", "--deleted"]).contains("/photo")
+    machine.user.says(&["file", "list", "--deleted"]).contains("/photo")
 }
 
 async fn delete_a_photo(machine: &Machine) {
     machine.http().put("/photo", &noise(1, 100_000)).ok();
-    machine.user.says(&["capsule", "rm", "/photo"]);
+    machine.user.says(&["file", "rm", "/photo"]);
     until("the trash has the photo", async || is_in_trash(machine)).await;
 }
 
@@ -34,7 +34,7 @@ async fn clock_jump_on_one_voter_does_not_advance_log_time() {
     let leader = &cluster.machines[0];
     leader.user.says(&["kv", "put", "/during", "the leap"]);
     // GC expires trash first, then fails because a member is offline.
-    leader.user.run(&["capsule", "gc"]);
+    leader.user.run(&["file", "gc"]);
     until_status_says(&cluster.machines[1], "the realm cannot tell which one is right").await;
     assert_eq!(cluster.machines[1].number("clock_ahead_us").await, 0);
     clock.shift(0);
@@ -88,8 +88,8 @@ async fn a_deletion_dated_by_a_slow_clock_gets_its_full_retention() {
     says(&cluster.machines[3], "doctor --accept-clock");
     let first = &cluster.machines[0];
     first.http().until_whole().await;
-    first.user.says(&["capsule", "gc"]);
-    first.user.says(&["capsule", "undelete", "/photo"]);
+    first.user.says(&["file", "gc"]);
+    first.user.says(&["file", "undelete", "/photo"]);
     assert!(first.http().get("/photo").ok() == noise(1, 100_000));
 }
 
@@ -103,7 +103,7 @@ async fn clock_jump_does_not_delay_expiry_of_later_deletions() {
     clock.shift(FORTY_DAYS / 2);
     machine.start().await;
     machine.http().put("/photo", &noise(1, 100_000)).ok();
-    machine.user.says(&["capsule", "rm", "/photo"]);
+    machine.user.says(&["file", "rm", "/photo"]);
     until("its time is up", async || machine.http().sum("action:capsule.gc.v1", "freed_bytes") > 0)
         .await;
 }

@@ -61,6 +61,7 @@ impl Plan {
             (self.keeps_none, NO_COPIES),
             (self.has_no_port, "peers.listen="),
             (self.has_schedule, &backups),
+            (self.has_schedule, "backup.unencrypted=true"),
             (self.mishap == Some(Mishap::Sleep), OFTEN_OFF),
         ];
         settings.iter().filter(|(is_set, _)| *is_set).for_each(|(_, setting)| machine.set(setting));

@@ -19,10 +19,10 @@ async fn invited_owners_stay_connected_across_dhcp_changes_and_loss_of_the_found
     let network = Network::of(3);
     let mut machines = network.plain_machines();
     machines[0].start().await;
-    for place in [1, 2] {
+    for (place, voters) in [(1, "One machine votes"), (2, "machines agree")] {
         let invitation = machines[0].user.json(&["invite", "--owner"]);
         machines[place].join(invitation["token"].as_str().unwrap()).await;
-        until_status_says(&machines[place], "machines agree").await;
+        until_status_says(&machines[place], voters).await;
         let grants = machines[place].user.says(&["--json", "grants"]);
         assert!(!grants.contains(invitation["invite"].as_str().unwrap()), "{grants}");
     }

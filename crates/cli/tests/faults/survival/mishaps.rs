@@ -145,7 +145,7 @@ impl House {
 
     fn restore(&mut self, victim: usize) {
         let place = format!("{}/", self.cluster.machines[victim].user.path("usb").display());
-        says(&self.cluster.machines[victim], &format!("backup {place}"));
+        says(&self.cluster.machines[victim], &format!("backup {place} --unencrypted"));
         self.write();
         self.cluster.machines[victim].terminate();
         self.cluster.machines[victim].user.run(&["restore", &place, "--yes"]);

@@ -9,7 +9,7 @@ async fn a_restore_refuses_to_split_a_running_realm_and_works_once_it_is_lost() 
     let mut cluster = Cluster::of(3).await;
     let first = &mut cluster.machines[0];
     let usb = format!("{}/", first.user.path("usb").display());
-    says(first, &format!("backup {usb}"));
+    says(first, &format!("backup {usb} --unencrypted"));
     let snapshot = first.user.json(&["snapshot", "save"])["path"].as_str().unwrap().to_owned();
     says(first, "kv put /later 1");
     first.terminate();

@@ -47,12 +47,14 @@ async fn two_voter_missing_backup_and_full_disk_warnings_appear_in_all_clients()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn all_members_report_a_paused_schedule_and_an_offline_members_duties() {
+async fn all_members_report_a_replaced_state_and_an_offline_members_duties() {
     let mut cluster = Cluster::of(1).await;
     cluster.add_as("learner", Machine::new(&["node.labels.name=nas"])).await;
     let [home, nas] = &mut cluster.machines[..] else { panic!("two machines") };
-    nas.user.write("data/config/backup-paused", "/mnt/usb");
-    until_status_says(home, "At nas: Scheduled backups are paused").await;
+    nas.user.write("data/realm.before-restore-1/unsalvaged", "");
+    until_status_says(home, "At nas: The files from before the restore are still kept").await;
+    says(nas, "salvage --replaced --discard");
+    says(home, "key recovery");
 
     says(nas, &format!("config set backup.to {}", nas.user.path("usb").display()));
     until("the duty is recorded", async || {

@@ -1,4 +1,4 @@
-//! Test data for realms of release 34baeae or later, which every binary must be able to serve.
+//! Test data that every binary must be able to serve.
 
 use crate::capsules::{HttpClients as _, noise, placement::place};
 use althing_harness::{Cluster, Machine};
@@ -69,7 +69,7 @@ impl Contents {
             assert!(history.contains(",61,") && history.contains(",62.5,"), "{history}");
             assert_eq!(user.json(&["job", "show", "1"])["state"], "queued");
             assert_eq!(user.json(&["log", "verify"])["agrees"], true);
-            user.says(&["capsule", "verify"]);
+            user.says(&["file", "verify"]);
         }
     }
 }

@@ -14,6 +14,8 @@ pub(super) struct Home {
     /// The last temperature, which a bridge caches and republishes on startup.
     cached_degrees: &'static str,
     pub(super) is_casing_hot: bool,
+    /// Whether the owner has the thermostat set and not paused.
+    pub(super) has_thermostat: bool,
     pub(super) valve: Plug,
     pub(super) heater: Plug,
 }
@@ -27,6 +29,7 @@ impl Home {
             is_thermometer_alive: true,
             cached_degrees: "17",
             is_casing_hot: false,
+            has_thermostat: true,
             valve: Plug::new("valve"),
             heater: Plug::new("heater"),
         }
@@ -78,6 +81,7 @@ impl Home {
 
     fn reason_not_to_heat(&self) -> Option<&'static str> {
         let reasons = [
+            (!self.has_thermostat, "with nothing in control"),
             (!self.is_thermometer_alive, "without a thermometer"),
             (self.is_casing_hot, "with a hot casing"),
             (!self.is_cold, "in a warm room"),
@@ -91,7 +95,8 @@ impl Home {
         if self.valve.is_on && self.has_leak() && !problems.contains("valve/power") {
             dangers.push("the valve is open on a wet floor".to_owned());
         }
-        if self.heater.is_on && !problems.contains("heater/power") {
+        // No report excuses a heater that nothing holds.
+        if self.heater.is_on && !(self.has_thermostat && problems.contains("heater/power")) {
             dangers.extend(
                 self.reason_not_to_heat().map(|reason| format!("the heater is on {reason}")),
             );
@@ -110,7 +115,8 @@ impl Home {
                 "a false alarm",
             ),
             (
-                problems.contains("The automation heat ") == self.is_thermometer_alive,
+                problems.contains("The automation heat ")
+                    != (self.has_thermostat && !self.is_thermometer_alive),
                 "the thermometer is misjudged",
             ),
         ];

@@ -1,8 +1,11 @@
 //! Randomised fault testing of automations, with three nodes and a real broker.
 //!
-//! In each round, one machine or the broker fails while devices publish and users edit rules. [`Home`] checks the
+//! In each round, machines or the broker fail while devices publish and users edit rules. [`Home`] checks the
 //! invariants: the valve is never opened while a floor is wet; and after ten quiet seconds, any heater that is on above
-//! its limit or without a thermometer is reported as a problem. Set `ALTHING_FAULT_SEED` and `ALTHING_FAULT_ROUNDS` to
+//! its limit or without a thermometer is reported as a problem. While the broker runs, no heater stays on unless a
+//! rule or a change by hand holds it, on a leader that has its majority.
+//!
+//! Set `ALTHING_FAULT_SEED` and `ALTHING_FAULT_ROUNDS` to
 //! vary the run.
 
 mod home;
@@ -35,10 +38,11 @@ const WINDOWS: [[&str; 2]; 5] = [
     ["22:00", "02:20"],
 ];
 
+const THERMOSTAT: &str = "heat --series room/degrees --below 19 --release 21 --on 'switch heater on' --off 'switch heater off'";
 const RULES: [&str; 4] = [
     "leak-1 --series kitchen/leak --above 0.5 --on 'switch valve off' --off 'switch valve on'",
     "leak-2 --series cellar/leak --above 0.5 --on 'switch valve off' --off 'switch valve on'",
-    "heat --series room/degrees --below 19 --release 21 --on 'switch heater on' --off 'switch heater off'",
+    THERMOSTAT,
     "cut-out --series casing/degrees --above 70 --on 'switch heater off'",
 ];
 
@@ -47,6 +51,10 @@ enum Fault {
     KillHolder,
     StopHolder,
     KillLeader,
+    /// All machines but the leader die, and start again once the heater is off.
+    LoseMajority,
+    /// The same for all machines, which stop cleanly.
+    StopAll,
     RestartBroker,
     /// The broker crashes and restarts with the initial retained messages (dry and cold).
     BrokerForgets,
@@ -64,6 +72,9 @@ enum Event {
     HeaterRestarts,
     ValveRestarts,
     SaveRuleAgain,
+    PauseOrResumeThermostat,
+    RemoveOrSetThermostat,
+    HeatByHand,
     EditLamp,
     PauseOrResumeLamp,
     RevokeOrAdoptLamp,
@@ -94,7 +105,8 @@ struct Run {
 async fn random_faults_never_cause_flooding_or_runaway_heating() {
     use {Event::*, Fault::*};
     let mut run = Run::new(Lots::of(lots::seed().unwrap_or(1))).await;
-    let mut faults = [KillHolder, StopHolder, KillLeader, RestartBroker, BrokerForgets];
+    let mut faults =
+        [KillHolder, StopHolder, KillLeader, LoseMajority, StopAll, RestartBroker, BrokerForgets];
     let mut events = [
         FloorGetsWet,
         FloorGetsWet,
@@ -112,6 +124,14 @@ async fn random_faults_never_cause_flooding_or_runaway_heating() {
         SaveRuleAgain,
         SaveRuleAgain,
         Weather,
+        PauseOrResumeThermostat,
+        PauseOrResumeThermostat,
+        PauseOrResumeThermostat,
+        RemoveOrSetThermostat,
+        RemoveOrSetThermostat,
+        HeatByHand,
+        HeatByHand,
+        HeatByHand,
         EditLamp,
         PauseOrResumeLamp,
         RevokeOrAdoptLamp,
@@ -212,6 +232,10 @@ impl Run {
         let place = match fault {
             Fault::KillHolder | Fault::StopHolder => holder_of_the_lease(&mut self.cluster).await,
             Fault::KillLeader => self.cluster.leader().await,
+            Fault::LoseMajority | Fault::StopAll => {
+                self.go_without_majority(matches!(fault, Fault::StopAll)).await;
+                return None;
+            }
             Fault::RestartBroker => {
                 self.broker.stop().await;
                 self.broker.start().await;
@@ -229,6 +253,58 @@ impl Run {
             _ => self.cluster.machines[place].kill(),
         }
         Some(place)
+    }
+
+    async fn go_without_majority(&mut self, stops_all: bool) {
+        // A heater that is off would prove nothing.
+        self.heat_by_hand(600).await;
+        let leader = self.cluster.leader().await;
+        for (place, machine) in self.cluster.machines.iter_mut().enumerate() {
+            if stops_all {
+                machine.terminate();
+            } else if place != leader {
+                machine.kill();
+            }
+        }
+        let is_safe = async || {
+            self.home.follow(&self.broker, &self.witness).await;
+            !self.home.heater.is_on && !self.home.valve.is_on
+        };
+        until("the broker has sent the safe commands", is_safe).await;
+        for machine in self.cluster.machines.iter_mut().filter(|machine| !machine.runs()) {
+            machine.start().await;
+        }
+        self.cluster.agree_on_leader().await;
+        self.insist("device release heater").await;
+        self.until_all_is_heard().await;
+        self.recover().await;
+    }
+
+    /// Asks for heat. A rule that has fired or a silent sensor may refuse that.
+    async fn heat_by_hand(&mut self, seconds: u64) {
+        let input =
+            format!(r#"{{"name": "heater/power", "state": "on", "for_seconds": {seconds}}}"#);
+        let turn = ["ops", "call", "action:switch.turn.v1", &input];
+        until("the node has decided", async || [0, 5].contains(&self.user().run(&turn).code)).await;
+        let has_followed = async || {
+            self.home.follow(&self.broker, &self.witness).await;
+            self.home.heater.is_on
+                || !self.user().run(&["device", "show", "heater"]).out.contains("It should be on")
+        };
+        until("the heater has followed", has_followed).await;
+    }
+
+    /// Stops the thermostat by the command `verb`, or brings it back.
+    async fn toggle_thermostat(&mut self, verb: &str) {
+        self.home.has_thermostat ^= true;
+        if self.home.has_thermostat {
+            self.insist(&format!("automation set {THERMOSTAT}")).await;
+            return self.insist("automation resume heat").await;
+        }
+        // A removal whose answer was lost finds nothing the second time.
+        let is_done =
+            async || [0, 3].contains(&self.user().run(&["automation", verb, "heat"]).code);
+        until(verb, is_done).await;
     }
 
     async fn happen(&mut self, event: Event) {
@@ -261,8 +337,13 @@ impl Run {
             Event::ValveRestarts => home.valve.restart(broker, !home.valve.is_on).await,
             Event::SaveRuleAgain => {
                 let rule = RULES[lots.below(RULES.len())];
-                self.insist(&format!("automation set {rule}")).await;
+                if rule != THERMOSTAT || home.has_thermostat {
+                    self.insist(&format!("automation set {rule}")).await;
+                }
             }
+            Event::PauseOrResumeThermostat => self.toggle_thermostat("pause").await,
+            Event::RemoveOrSetThermostat => self.toggle_thermostat("rm").await,
+            Event::HeatByHand => self.heat_by_hand(2).await,
             Event::EditLamp => {
                 self.lamp.edits += 1;
                 self.set_lamp("").await;

@@ -27,7 +27,7 @@ fn a_job_names_the_exit_codes_that_mean_success() {
     house.ends(&format!("{submit} -- exit 0"), 8, "exited with code 0");
     house.ends(&format!("{submit} --to /b -- starve"), 8, "bytes of memory");
     house.ends(&format!("{SUBMIT} --success-codes 126"), 2, "125");
-    // Older workers refuse the newer arguments, so a job without their flags has none of them.
+    // A job has only the arguments whose flags were given.
     let plain = house.submit("probe -- env");
     assert_eq!(house.job_when(plain, "done")["arguments"], json!({ "args": ["env"] }));
 }

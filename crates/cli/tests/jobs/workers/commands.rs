@@ -15,7 +15,7 @@ fn command_receives_its_files_and_is_isolated_from_the_worker() {
     {
         house.put(&format!("/in/{name}"), &text);
         house.says(&format!("job submit copy --input '/in/{name}' --to /out --wait"));
-        assert!(house.says(&format!("capsule get '/out/{name}' -")) == text, "{name}");
+        assert!(house.says(&format!("file get '/out/{name}' -")) == text, "{name}");
     }
     let env = house.job_when(house.submit("env"), "done");
     let names = env["value"].as_str().unwrap().lines().map(|line| line.split('=').next().unwrap());

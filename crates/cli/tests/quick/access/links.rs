@@ -18,7 +18,7 @@ fn latitude_at(file: &[u8]) -> Option<usize> {
 
 fn put_photo(home: &Home, path: &str) {
     fs::write(home.user.path("photo"), PHOTO).unwrap();
-    home.does(&format!("capsule put photo {path}"));
+    home.does(&format!("file put photo {path}"));
 }
 
 fn get(home: &Home, name: &str, target: &str, headers: &str) -> Result<Vec<u8>, String> {
@@ -74,7 +74,7 @@ fn guest_cannot_obtain_the_gps_position_or_a_hash_that_reveals_it() {
     }
 
     home.does("grant gran sys/get|put --prefix /gran");
-    home.refuses("as gran capsule cp /photos/a.jpg /gran/a.jpg", "has a position");
+    home.refuses("as gran file cp /photos/a.jpg /gran/a.jpg", "has a position");
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn gps_positions_require_owner_consent_or_another_grant() {
     let input = json!({"path": "/photos", "paths": ["/photos/a.jpg"]});
     assert_eq!(home.call("query:share.check.v1", input)["files"], json!([]));
 
-    home.refuses("as gran capsule get /photos/walk/day", "its position cannot be removed");
+    home.refuses("as gran file get /photos/walk/day", "its position cannot be removed");
     assert_eq!(get(&home, "gran", "/photos/notes.txt", "").unwrap(), b"What a view");
     home.does("grant gran sys/get --prefix /");
     for name in [OWNER, "ann", "ben", "gran"] {
@@ -116,14 +116,14 @@ fn link_to_selected_files_does_not_reveal_other_files() {
     home.issue(json!({"name": "gran", "role": "guest", "prefix": "/photos", "paths": paths}));
     home.token("aunt", &format!("--role guest --prefix /photos --only {}", paths.join(" --only ")));
     for name in ["gran", "aunt"] {
-        let top = home.json(&format!("as {name} capsule list /photos"));
+        let top = home.json(&format!("as {name} file list /photos"));
         assert_eq!(top["folders"], json!(["/photos/deep/", "/photos/whole/"]));
-        let all = home.json(&format!("as {name} capsule list /photos --recursive"));
+        let all = home.json(&format!("as {name} file list /photos --recursive"));
         let listed: Vec<_> =
             all["capsules"].as_array().unwrap().iter().map(|it| &it["path"]).collect();
         assert_eq!(listed, ["/photos/a", "/photos/deep/b", "/photos/whole/d"]);
         assert_eq!(latitude_at(&get(&home, name, "/photos/a", "").unwrap()), None);
-        for command in ["capsule get /photos/a-secret", "kv list /photos/", "capsule list /"] {
+        for command in ["file get /photos/a-secret", "kv list /photos/", "file list /"] {
             home.refuses(&format!("as {name} {command}"), "lacks a grant");
         }
     }

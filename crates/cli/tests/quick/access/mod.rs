@@ -50,7 +50,7 @@ impl Home {
     fn cut_log(&mut self, member: &str) -> u64 {
         self.restart_with(&["log.keep_bytes=1048576", "data.flush_idle_ms=100"]);
         // Make the node scan role changes now, because the log may be truncated before its next poll.
-        let look = format!("as {member} capsule list --deleted");
+        let look = format!("as {member} file list --deleted");
         self.does(&look);
         let last = self.json("kv put /filler 0")["modify"].as_u64();
         let filler = json!({"key": "/filler", "value": ".".repeat(500_000)});
@@ -115,13 +115,13 @@ impl Home {
         // A drive refuses to give a file more readers, and points to the command.
         if let Err(answer) = moved {
             assert!(answer.contains("others would see more"), "{answer}");
-            self.does(&format!("capsule mv {from} {to} --widen"));
+            self.does(&format!("file mv {from} {to} --widen"));
         }
     }
 
     /// The paths of the versions that a token sees in the trash.
     fn trashed(&self, name: &str, flags: &str) -> Vec<String> {
-        let page = self.json(&format!("as {name} capsule list --deleted {flags}"));
+        let page = self.json(&format!("as {name} file list --deleted {flags}"));
         let versions = page["versions"].as_array().unwrap().iter();
         versions.map(|version| version["path"].as_str().unwrap().to_owned()).collect()
     }
@@ -169,7 +169,7 @@ impl Home {
 
     fn file(&self, path: &str, text: &str) {
         self.user.write("file", text);
-        self.does(&format!("capsule put file {path}"));
+        self.does(&format!("file put file {path}"));
     }
 
     /// Runs an operation as the owner, without the command line's safeguards.

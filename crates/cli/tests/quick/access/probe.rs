@@ -204,30 +204,10 @@ impl Probe<'_> {
         }
     }
 
-    /// Returns the example input, plus the broadest input that the schema allows for each path.
     fn inputs(&self, schema: &Value, example: &Value) -> BTreeSet<String> {
         let folders = self.folders.iter().flat_map(|(it, _)| [format!("{it}/"), (*it).to_owned()]);
-        let required = schema["required"].as_array().cloned().unwrap_or_default();
-        let mut inputs = BTreeSet::from([example.to_string()]);
-        for path in in_both_forms(folders).chain(in_both_forms(self.files)) {
-            let mut input = json!({});
-            for (field, kind) in schema["properties"].as_object().into_iter().flatten() {
-                let is_text = kind["type"].to_string().contains("string");
-                let is_path = example[field].as_str().is_some_and(|text| text.starts_with('/'));
-                input[field] = match field.as_str() {
-                    "series" => json!(path.trim_start_matches("/readings/")),
-                    "to" if is_path => json!(format!("{path}-copy")),
-                    "recursive" => json!(path.ends_with('/')),
-                    "after" | "from" | "since" if !is_text => json!(self.first),
-                    "name" if example["entry"].is_string() => json!("text"),
-                    name if is_path || (is_text && PATH_FIELDS.contains(&name)) => json!(path),
-                    _ if required.contains(&json!(field)) => example[field].clone(),
-                    _ => continue,
-                };
-            }
-            inputs.insert(input.to_string());
-        }
-        inputs
+        let paths = in_both_forms(folders).chain(in_both_forms(self.files));
+        inputs(schema, example, paths, self.first)
     }
 
     fn routes(&mut self) {
@@ -319,7 +299,8 @@ impl Probe<'_> {
     }
 
     fn http(&mut self, line: &str, body: &str, expected: &str) -> String {
-        let mut headers = bearer(self.credentials["secret_key"].as_str().unwrap());
+        let token = self.credentials.get("device").unwrap_or(&self.credentials["secret_key"]);
+        let mut headers = bearer(token.as_str().unwrap());
         headers +=
             "content-type: application/json\r\naccept: application/json, text/event-stream\r\n";
         let answer = read(send(self.hosts[0], line, &headers, body.as_bytes()), expected);
@@ -327,12 +308,83 @@ impl Probe<'_> {
         answer
     }
 
-    /// Records the markers in a response, except those echoed from the request.
     fn note(&mut self, request: &str, answer: &str) {
-        for number in markers(answer).difference(&markers(request)) {
-            self.finds.entry(*number).or_insert_with(|| request.into());
-        }
+        note(&mut self.finds, request, answer);
     }
+}
+
+/// Queries that were sent all at once, and whose answers have not been read yet.
+pub(super) struct Waiting(Vec<(String, TcpStream)>);
+
+impl Waiting {
+    /// Sends each query, and those that take a path for each of the `folders` and `files`.
+    pub(super) fn send(
+        host: &str,
+        token: &str,
+        list: &Value,
+        folders: &[&str],
+        files: &[String],
+    ) -> Self {
+        let headers = bearer(token) + "content-type: application/json\r\n";
+        let mut requests = Vec::new();
+        let operations = list["operations"].as_array().unwrap().iter();
+        for operation in operations.filter(|operation| operation["kind"] == "query") {
+            let paths = folders.iter().map(|folder| format!("{folder}/")).chain(files.to_vec());
+            let inputs = inputs(&operation["input"], &operation["example"], paths, 1);
+            let line = format!("POST /v1/call/{}", operation["name"].as_str().unwrap());
+            let ask = |input: &String| {
+                (format!("{line} {input}"), send(host, &line, &headers, input.as_bytes()))
+            };
+            requests.extend(inputs.iter().map(ask));
+        }
+        assert!(requests.len() > 50, "only {} queries", requests.len());
+        Self(requests)
+    }
+
+    pub(super) fn finds(self) -> Finds {
+        let mut finds = Finds::new();
+        for (request, stream) in self.0 {
+            note(&mut finds, &request, &read(stream, ""));
+        }
+        finds
+    }
+}
+
+/// Records the markers in a response, except those echoed from the request.
+fn note(finds: &mut Finds, request: &str, answer: &str) {
+    for number in markers(answer).difference(&markers(request)) {
+        finds.entry(*number).or_insert_with(|| request.into());
+    }
+}
+
+/// Returns the example input, plus the broadest input that the schema allows for each path. Logs are read from `first`.
+fn inputs(
+    schema: &Value,
+    example: &Value,
+    paths: impl Iterator<Item = String>,
+    first: u64,
+) -> BTreeSet<String> {
+    let required = schema["required"].as_array().cloned().unwrap_or_default();
+    let mut inputs = BTreeSet::from([example.to_string()]);
+    for path in paths {
+        let mut input = json!({});
+        for (field, kind) in schema["properties"].as_object().into_iter().flatten() {
+            let is_text = kind["type"].to_string().contains("string");
+            let is_path = example[field].as_str().is_some_and(|text| text.starts_with('/'));
+            input[field] = match field.as_str() {
+                "series" => json!(path.trim_start_matches("/readings/")),
+                "to" if is_path => json!(format!("{path}-copy")),
+                "recursive" => json!(path.ends_with('/')),
+                "after" | "from" | "since" if !is_text => json!(first),
+                "name" if example["entry"].is_string() => json!("text"),
+                name if is_path || (is_text && PATH_FIELDS.contains(&name)) => json!(path),
+                _ if required.contains(&json!(field)) => example[field].clone(),
+                _ => continue,
+            };
+        }
+        inputs.insert(input.to_string());
+    }
+    inputs
 }
 
 fn in_both_forms(paths: impl IntoIterator<Item: AsRef<str>>) -> impl Iterator<Item = String> {

@@ -59,7 +59,7 @@ fn history_is_visible_only_from_the_time_of_the_grant() {
     home.token("late", "");
     home.does("kv put /shared/wifi old; events publish door");
     home.file("/papers/will", "all to the cat");
-    home.does("capsule rm /papers/will; role add household late");
+    home.does("file rm /papers/will; role add household late");
     home.token("guest", "--grant sys/* --prefix / ");
     let index = home.json("kv put /shared/wifi new")["modify"].as_u64().unwrap();
     home.does("role add household late");
@@ -68,11 +68,11 @@ fn history_is_visible_only_from_the_time_of_the_grant() {
     for name in ["late", "guest"] {
         assert_eq!(home.watched(name, "/shared/", index), ["new"], "{name} goes on");
         assert_eq!(home.watched(name, "/shared/", 1), ["new"], "{name}");
-        assert!(!home.does(&format!("as {name} capsule list /papers --deleted")).contains("will"));
-        assert_ne!(home.run(&format!("as {name} capsule undelete /papers/will")).code, 0);
+        assert!(!home.does(&format!("as {name} file list /papers --deleted")).contains("will"));
+        assert_ne!(home.run(&format!("as {name} file undelete /papers/will")).code, 0);
     }
     assert_eq!(home.watched("early", "/shared/", 1), ["old", "new"]);
-    home.does("as early capsule undelete /papers/will");
+    home.does("as early file undelete /papers/will");
     home.does("role remove household early; kv put /shared/wifi newer; role add household early");
     assert!(home.watched("early", "/shared/", 1).is_empty());
 
@@ -84,14 +84,14 @@ fn history_is_visible_only_from_the_time_of_the_grant() {
 #[test]
 fn readers_of_a_private_folder_are_listed() {
     let home = Home::new();
-    for (name, role) in [("ann", "household"), ("bob", "reader"), ("child", "household")] {
+    for (name, role) in [("ann", "household"), ("bob", "auditor"), ("child", "household")] {
         home.token(name, &format!("--role {role}"));
     }
     for line in [&format!("{RESERVE} /diary"), "private add home/ann/ ann", "access /home/ann/a"] {
         let told = home.does(line);
         let row = |name| told.lines().find(|row| row.starts_with(name)).unwrap_or_default();
         assert!(
-            row("bob ").contains("sys/log_read") && row("bob ").contains("role:reader"),
+            row("bob ").contains("sys/log_read") && row("bob ").contains("role:auditor"),
             "{told}"
         );
         assert!(
@@ -202,16 +202,16 @@ fn a_mistake_at_the_boundary_of_a_private_folder_is_reported() {
     home.token("ann", "--role household");
     home.file("/photos/a", "kept");
     home.file("/photos/old", "deleted");
-    home.does("capsule rm /photos/old");
+    home.does("file rm /photos/old");
     assert!(home.does("private add /home/ann ann role:parnets").contains("has no member"));
     for (line, note) in [
-        ("as ann capsule mv /photos /home/ann", "deleted there stay open"),
-        ("as ann capsule cp /home/ann/a /photos/b", "/photos/b is not"),
+        ("as ann file mv /photos /home/ann", "deleted there stay open"),
+        ("as ann file cp /home/ann/a /photos/b", "/photos/b is not"),
         ("as ann kv put home/ann/diary dear", "if you mean /home/ann/diary"),
         ("as ann kv put /home/Ann/diary dear", "if you mean /home/ann/diary"),
-        ("as ann capsule put ann /home/Ann/b", "if you mean /home/ann/b"),
-        ("as ann capsule put ann /home//ann/c", "if you mean /home/ann/c"),
-        ("token new tv --role reader", "private folders too"),
+        ("as ann file put ann /home/Ann/b", "if you mean /home/ann/b"),
+        ("as ann file put ann /home//ann/c", "if you mean /home/ann/c"),
+        ("token new tv --role auditor", "private folders too"),
     ] {
         let ran = home.run(line);
         assert!(
@@ -219,13 +219,13 @@ fn a_mistake_at_the_boundary_of_a_private_folder_is_reported() {
             "{line}: {ran:?}"
         );
     }
-    home.refuses("as ann capsule mv /home/ann /home/anna", "nothing was moved");
+    home.refuses("as ann file mv /home/ann /home/anna", "nothing was moved");
     home.does(
-        "private add /home/anna ann; as ann capsule mv /home/ann /home/anna; events publish door",
+        "private add /home/anna ann; as ann file mv /home/ann /home/anna; events publish door",
     );
     assert!(!home.does("as ann kv list /").contains("/.althing/nodes/"));
     home.does("private remove /home/anna ann");
-    home.refuses("as ann capsule get /home/anna/a -", "reserves it");
+    home.refuses("as ann file get /home/anna/a -", "reserves it");
     home.refuses("token new ben --role household --out ann", "no token was made");
     home.token("ben", "--role household");
 }

@@ -42,7 +42,7 @@ fn the_node_counts_unread_receipts() {
         json!({"entry": "/receipts/a.jpg", "namespace": "receipts", "fields": fields}),
     );
     assert_eq!(unread(), 2);
-    home.does("capsule rm /receipts/b.pdf; private add /receipts/ann role:ann");
+    home.does("file rm /receipts/b.pdf; private add /receipts/ann role:ann");
     assert_eq!(unread(), 0);
     home.file("/receipts/a.jpg", "second");
     assert_eq!(unread(), 1);

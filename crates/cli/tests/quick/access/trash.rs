@@ -30,8 +30,8 @@ fn keys(home: &Home, prefix: &str) -> usize {
 fn log_truncation_does_not_change_trash_visibility() {
     let Family { mut home, .. } = family();
     home.file("/papers/lease", "lease");
-    home.does("capsule snapshot take /papers monday; role remove household ben");
-    home.does("as ann capsule rm /papers/lease; role add household ben");
+    home.does("file snapshot take /papers monday; role remove household ben");
+    home.does("as ann file rm /papers/lease; role add household ben");
     home.token("late", "--role household");
     home.cut_log("ann");
     // Ann already has the role, so its start time is not reset.
@@ -51,8 +51,9 @@ fn log_truncation_does_not_change_trash_visibility() {
     home.node = None;
     home.does("restore usb/ --words words --yes");
     home.restart();
+    home.does("open --yes");
     check(&home);
-    home.does("as ann capsule undelete /papers --snapshot monday");
+    home.does("as ann file undelete /papers --snapshot monday");
 }
 
 #[test]
@@ -65,19 +66,19 @@ fn file_moved_into_a_private_folder_over_s3_stays_private() {
     home.move_by_s3(&ann, "/photos/direct", "/home/ann/direct");
     home.move_by_s3(&ann, "/photos/detour", "/photos/renamed");
     assert_eq!(home.trashed("ben", ""), ["/photos/detour"]);
-    home.does("as ann capsule mv /photos/renamed /home/ann/detour");
+    home.does("as ann file mv /photos/renamed /home/ann/detour");
     assert_eq!(home.trashed("ann", ""), ["/photos/detour", "/photos/direct"]);
 
     for line in [
-        "as ann capsule get /home/ann/direct -",
-        "as ann capsule rm /home/ann --recursive --yes",
-        "capsule empty-trash /home/ann/direct --yes",
-        "capsule empty-trash /home/ann/detour --yes",
+        "as ann file get /home/ann/direct -",
+        "as ann file rm /home/ann --recursive --yes",
+        "file empty-trash /home/ann/direct --yes",
+        "file empty-trash /home/ann/detour --yes",
     ] {
         home.does(line);
         assert!(home.trashed("ben", "").is_empty(), "{line}");
-        home.refuses("as ben capsule undelete /photos", NOTHING);
-        home.refuses("capsule undelete /photos", NOTHING);
+        home.refuses("as ben file undelete /photos", NOTHING);
+        home.refuses("file undelete /photos", NOTHING);
         assert_eq!(keys(&home, "/photos/direct"), 0);
     }
 }
@@ -94,7 +95,7 @@ fn file_moved_before_the_first_catalog_scan_stays_private() {
         home.file("/photos/a", "secret");
         home.move_by_s3(&ann, "/photos/a", "/photos/ann/a");
         assert_eq!(home.trashed("ann", ""), ["/photos/a"]);
-        home.does("as ann capsule rm /photos/ann/a; capsule empty-trash /photos/ann/a --yes");
+        home.does("as ann file rm /photos/ann/a; file empty-trash /photos/ann/a --yes");
         assert!(home.trashed("ben", "").is_empty());
     }
 }
@@ -108,7 +109,7 @@ fn moved_file_stays_private_if_the_private_copy_is_deleted_immediately() {
         home.move_by_s3(&ann, &format!("/photos/{name}"), &format!("/home/ann/{name}"));
         home.s3(&ann, &format!("DELETE /home/ann/{name}"), "").unwrap();
     }
-    home.does("capsule empty-trash /home/ann --yes");
+    home.does("file empty-trash /home/ann --yes");
     assert_eq!(home.trashed("ann", "").len(), 4);
     assert!(home.trashed("ben", "").is_empty());
 }
@@ -119,9 +120,9 @@ fn moved_file_stays_private_when_its_bytes_are_rewritten() {
     home.user.write("plain.yaml", "encryption: none");
     home.does("policy set /plain plain.yaml");
     home.file("/plain/a", "secret");
-    home.does("as ann capsule mv /plain/a /home/ann/");
+    home.does("as ann file mv /plain/a /home/ann/");
     assert_eq!(home.trashed("ann", ""), ["/plain/a"]);
-    home.refuses("as ben capsule undelete /plain", NOTHING);
+    home.refuses("as ben file undelete /plain", NOTHING);
 }
 
 #[test]
@@ -130,9 +131,9 @@ fn file_stays_private_after_a_detour_that_rewrote_it() {
     home.user.write("plain.yaml", "encryption: none");
     home.does("policy set /plain plain.yaml");
     home.file("/plain/a", "secret");
-    home.does("as ann capsule mv /plain/a /photos/; as ann capsule mv /photos/a /home/ann/");
+    home.does("as ann file mv /plain/a /photos/; as ann file mv /photos/a /home/ann/");
     assert_eq!(home.trashed("ann", ""), ["/plain/a"]);
-    home.refuses("as ben capsule undelete /plain", NOTHING);
+    home.refuses("as ben file undelete /plain", NOTHING);
 }
 
 #[test]
@@ -144,7 +145,7 @@ fn file_stays_private_after_more_stops_than_one_transaction_can_hide() {
         home.move_by_s3(&ann, &format!("/photos/{stop}"), &format!("/photos/{}", stop + 1));
     }
     home.move_by_s3(&ann, &format!("/photos/{STOPS}"), "/home/ann/a");
-    home.does("as ann capsule rm /home/ann/a; capsule empty-trash /home/ann --yes");
+    home.does("as ann file rm /home/ann/a; file empty-trash /home/ann --yes");
     assert_eq!(home.trashed("ann", "").len(), STOPS + 1);
     assert!(home.trashed("ben", "").is_empty());
 }
@@ -179,11 +180,9 @@ fn private_copy_does_not_stop_others_undoing_edits_or_restoring_their_copy() {
     let Family { home, .. } = family();
     home.file("/papers/list", "first");
     home.does("private add /home/ben ben");
-    home.does(
-        "as ann capsule cp /papers/list /home/ann/; as ben capsule cp /papers/list /home/ben/",
-    );
+    home.does("as ann file cp /papers/list /home/ann/; as ben file cp /papers/list /home/ben/");
     home.file("/papers/list", "second");
-    home.does("as ben capsule rm /home/ben/list");
+    home.does("as ben file rm /home/ben/list");
     assert_eq!(home.trashed("ben", ""), ["/home/ben/list", "/papers/list"]);
 }
 
@@ -191,11 +190,11 @@ fn private_copy_does_not_stop_others_undoing_edits_or_restoring_their_copy() {
 fn only_owners_can_restore_a_private_file_from_a_snapshot_and_move_warns_of_it() {
     let Family { home, .. } = family();
     home.file("/album/x", "secret");
-    home.does("capsule snapshot take /album monday");
-    let moved = home.run("as ann capsule mv /album/x /home/ann/");
+    home.does("file snapshot take /album monday");
+    let moved = home.run("as ann file mv /album/x /home/ann/");
     assert!(moved.code == 0 && moved.err.contains("snapshot monday of /album"), "{moved:?}");
-    home.refuses("as ben capsule undelete /album --snapshot monday", NOTHING);
-    let restored = home.does("capsule undelete /album --snapshot monday");
+    home.refuses("as ben file undelete /album --snapshot monday", NOTHING);
+    let restored = home.does("file undelete /album --snapshot monday");
     assert!(restored.contains("others now see 1 file that had been hidden"), "{restored}");
 }
 
@@ -203,18 +202,18 @@ fn only_owners_can_restore_a_private_file_from_a_snapshot_and_move_warns_of_it()
 fn emptying_the_trash_skips_private_folders_unless_specified() {
     let Family { home, .. } = family();
     home.does(
-        "as ann capsule cp /home/note /home/ann/old; as ann sidecar put /home/ann/old text mine",
+        "as ann file cp /home/note /home/ann/old; as ann sidecar put /home/ann/old text mine",
     );
-    home.does("as ann capsule rm /home/ann/old; capsule rm /home/note");
+    home.does("as ann file rm /home/ann/old; file rm /home/note");
     let counted = home.call("action:trash.empty.v1", json!({"path": "/", "dry_run": true}));
     assert_eq!(counted, json!({"capsules": 1, "bytes": 4, "skipped": 0, "spared": ["/home/ann"]}));
-    for line in ["capsule rm /home/note --for-good", "capsule empty-trash /home --yes"] {
+    for line in ["file rm /home/note --for-good", "file empty-trash /home --yes"] {
         assert!(home.does(line).contains("spared the private folder /home/ann"), "{line}");
     }
-    home.does("as ann capsule undelete /home/ann");
+    home.does("as ann file undelete /home/ann");
     assert_eq!(home.does("as ann sidecar get /home/ann/old text").trim(), "mine");
-    home.does("as ann capsule rm /home/ann/old");
-    assert!(home.does("capsule empty-trash /home/ann --yes").contains("destroyed 1 version"));
+    home.does("as ann file rm /home/ann/old");
+    assert!(home.does("file empty-trash /home/ann --yes").contains("destroyed 1 version"));
     assert!(home.trashed("ann", "").is_empty());
 }
 
@@ -228,7 +227,7 @@ fn a_destroyed_file_leaves_no_attached_keys() {
     home.move_by_s3(&ann, "/photos/a/moved", "/home/moved");
     home.does("kv del /photos/a/deleted");
     for path in ["/photos/a/removed", "/home/moved", "/photos/a/deleted"] {
-        home.does(&format!("capsule rm {path} --for-good"));
+        home.does(&format!("file rm {path} --for-good"));
     }
     assert_eq!(keys(&home, "/photos/a/"), 0);
     assert_eq!(keys(&home, "/.althing/nodes/trash/"), 0);
@@ -241,7 +240,7 @@ fn single_files_can_be_restored_from_the_trash_in_a_backup() {
         home.file("/papers/will", text);
         home.file("/papers/list", text);
     }
-    home.does("sidecar put /papers/will text x; capsule rm /papers/will");
+    home.does("sidecar put /papers/will text x; file rm /papers/will");
     home.does("key recovery --out words; backup usb/");
     let restore = |rest: &str| home.does(&format!("restore usb/ --words words --path {rest}"));
     let read = |file| std::fs::read_to_string(home.user.path(file)).unwrap();
@@ -259,12 +258,12 @@ fn move_reports_a_conflicting_value() {
     home.file("/in/a", "text");
     home.does("kv put /code 1");
     for key in ["", "--key founder"] {
-        home.refuses(&format!("{key} capsule mv /in/a /code"), "/code: holds a value");
+        home.refuses(&format!("{key} file mv /in/a /code"), "/code: holds a value");
     }
     let input = json!({"from": "/in/a", "to": "/code", "if_revision": 0});
     let refusal = home.run(&format!("ops call action:capsule.move.v1 {input}")).err;
     assert!(refusal.contains("/code") && !refusal.contains("/in/a"), "{refusal}");
-    home.does("capsule mv /in/a /code --replace");
+    home.does("file mv /in/a /code --replace");
 }
 
 #[test]

@@ -44,7 +44,7 @@ impl Run {
     fn rot_in_chunk(&mut self) {
         self.node.json("backup usb/");
         self.flip_bit("disk/chunks");
-        self.node.run("capsule gc");
+        self.node.run("file gc");
         self.node.json("restore usb/ --words words --path / --to out/");
         for (path, content) in &self.model.files {
             assert!(

@@ -98,7 +98,7 @@ impl Run {
             (0..STEPS_PER_FAULT).for_each(|_| self.step());
             eprintln!("  {name}");
             fault(&mut self);
-            self.node.json("capsule gc");
+            self.node.json("file gc");
             self.check();
         }
         for version in self.model.trash.clone() {
@@ -114,15 +114,15 @@ impl Run {
             3..6 => self.delete(path),
             6..10 if path != other => self.transfer(path, other, content),
             10 => self.ingest(),
-            11 => drop(self.node.json("capsule gc")),
+            11 => drop(self.node.json("file gc")),
             12 => {
-                self.node.json(&format!("capsule rm {path} --for-good"));
+                self.node.json(&format!("file rm {path} --for-good"));
                 self.model.files.remove(path);
                 let of_path = self.model.history.iter().filter(|(old, _)| old == path);
                 let mut gone = BTreeSet::from_iter(of_path.map(|(_, old)| *old));
                 gone.retain(|old| self.model.files.values().all(|present| present != old));
                 self.model.trash.retain(|(old, content)| old != path && !gone.contains(content));
-                assert_eq!(self.node.run(&format!("capsule undelete {path}")).code, 3);
+                assert_eq!(self.node.run(&format!("file undelete {path}")).code, 3);
             }
             _ => {
                 let all = Vec::from_iter(self.model.trash.clone());
@@ -148,7 +148,7 @@ impl Run {
                 self.node.dav("PUT", path, "", &bytes(content)).unwrap();
             }
             _ => assert_eq!(
-                self.node.user.run_with(&["capsule", "put", "-", path], &bytes(content)).code,
+                self.node.user.run_with(&["file", "put", "-", path], &bytes(content)).code,
                 0
             ),
         }
@@ -159,7 +159,7 @@ impl Run {
         match self.random.random_range(0..6) {
             0 => drop(self.node.http("DELETE", path, &[]).unwrap()),
             1 => drop(self.node.s3("DELETE", path, &[]).unwrap()),
-            2 => drop(self.node.json(&format!("capsule rm {path}"))),
+            2 => drop(self.node.json(&format!("file rm {path}"))),
             3 => drop(self.node.json(&format!("kv del {path} --key founder"))),
             4 => drop(self.node.dav("DELETE", path, "", &[]).unwrap()),
             _ => {
@@ -173,7 +173,7 @@ impl Run {
     fn transfer(&mut self, from: &str, to: &str, content: Content) {
         let command = *["cp", "mv", "mv", "mv --replace"].choose(&mut self.random).unwrap();
         let failure = if self.random.random() {
-            let ran = self.node.run(&format!("capsule {command} {from} {to}"));
+            let ran = self.node.run(&format!("file {command} {from} {to}"));
             (ran.code != 0).then_some(ran.err)
         } else {
             let method = if command == "cp" { "COPY" } else { "MOVE" };
@@ -219,9 +219,9 @@ impl Run {
     }
 
     fn undelete(&mut self, (path, content): (String, Content)) {
-        let trash = self.node.json("capsule list --deleted");
+        let trash = self.node.json("file list --deleted");
         let id = find(&trash, &path, content)["id"].as_str().unwrap();
-        self.node.json(&format!("capsule undelete {path} --id {id} --replace"));
+        self.node.json(&format!("file undelete {path} --id {id} --replace"));
         self.model.set(&path, Some(content));
         self.check_file(&path, content);
         if let Some(name) = path.strip_prefix("/scans/") {
@@ -231,7 +231,7 @@ impl Run {
 
     fn check(&self) {
         self.model.files.iter().for_each(|(path, content)| self.check_file(path, *content));
-        let trash = self.node.json("capsule list --deleted");
+        let trash = self.node.json("file list --deleted");
         self.model.trash.iter().for_each(|(path, content)| _ = find(&trash, path, *content));
     }
 

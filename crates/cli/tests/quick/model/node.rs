@@ -55,6 +55,7 @@ impl Node {
         self.json(&format!("restore {backup} --words words"));
         self.link_disk();
         self.start("");
+        self.json("open --yes");
         // A restore ends device passwords.
         self.login = self.json("--token-file ann password new laptop");
     }

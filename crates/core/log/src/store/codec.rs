@@ -6,8 +6,6 @@
 //! vote      term u64, node u64, committed u8
 //! X?        0 u8; or 1 u8, X
 //! ```
-//!
-//! The released binary uses the raft-log crate for this format. `released.rs` tests compatibility in both directions.
 
 use super::{Body, Id, Record, State, Vote};
 use crate::{ENTRY_BYTES_MAX, NODE_MAX};

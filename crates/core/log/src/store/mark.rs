@@ -29,7 +29,7 @@ impl Mark {
         io::Read::read_to_end(&mut &file, &mut bytes)?;
         bytes.resize(NAME.len() + 2 * SLOT_BYTES, 0);
         let known = &bytes[..NAME.len()] == NAME;
-        let slots = bytes[NAME.len()..].chunks_exact(SLOT_BYTES).map(parse);
+        let slots = bytes[NAME.len()..].as_chunks::<SLOT_BYTES>().0.iter().map(|slot| parse(slot));
         let slots: Vec<_> = slots.map(|slot| slot.filter(|_| known)).collect();
         let newest = if slots.first() > slots.get(1) { 0 } else { 1 };
         let offset = slots.iter().flatten().copied().max().unwrap_or(0);

@@ -11,8 +11,6 @@ mod index;
 mod mark;
 mod page;
 mod recent;
-#[cfg(test)]
-mod released;
 mod scan;
 mod segments;
 mod tail;

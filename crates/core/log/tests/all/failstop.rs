@@ -3,7 +3,6 @@
 use crate::toy::{Toy, command, config};
 use althing_log::{Alone, Begin, Done, FlushStats, Id, Log, Record, State, Storage, Vote};
 use althing_protocol::{Error, Kind};
-use openraft_rt_tokio::TokioRuntime;
 use std::io;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
@@ -110,13 +109,7 @@ async fn start(control: &Arc<Mutex<Control>>) -> (Log<Toy>, Arc<Toy>) {
     let memory = Memory { records: Vec::new(), state: State::default(), control: control.clone() };
     let toy = Toy::new();
     let config = config(std::path::Path::new("unused"));
-    let log = Log::<Toy, TokioRuntime>::start_on(
-        config,
-        toy.clone(),
-        Alone,
-        Box::new(memory),
-        Begin::Found,
-    );
+    let log = Log::<Toy>::start_on(config, toy.clone(), Alone, Box::new(memory), Begin::Found);
     (log.await.unwrap(), toy)
 }
 
@@ -276,14 +269,7 @@ async fn no_leader_is_elected_if_the_vote_cannot_be_flushed() {
         Arc::new(Mutex::new(Control { broken: Some("Input/output error"), ..Control::default() }));
     let memory = Memory { records: Vec::new(), state: State::default(), control };
     let config = config(std::path::Path::new("unused"));
-    let log = Log::<Toy, TokioRuntime>::start_on(
-        config,
-        Toy::new(),
-        Alone,
-        Box::new(memory),
-        Begin::Found,
-    )
-    .await;
+    let log = Log::<Toy>::start_on(config, Toy::new(), Alone, Box::new(memory), Begin::Found).await;
     let error = log.err().unwrap();
     assert_eq!(error.kind, Kind::Unavailable);
     assert!(error.message.contains("Input/output error"), "{error}");

@@ -1,12 +1,12 @@
 //! Read access queries. They run outside apply, so they never affect outcomes.
 
-use super::{GrantTable, Held, Subject};
+use super::{GrantTable, Held, Subject, each};
 use althing_protocol::{
     PublicKey, RequiredGrant, SYS,
     grant::{OPENED, PAST, PRESENT},
     is_prefix, v1,
 };
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 
 impl Held {
     /// The index of the entry that created the grant.
@@ -52,13 +52,14 @@ impl GrantTable {
 
     /// Whether some of the paths under `prefix` are, or once were, reserved for this method.
     pub fn is_divided(&self, program: &str, method: &str, prefix: &[u8]) -> bool {
-        let reserved = self.exclusive.iter().filter(|held| held.grant.is_for(program, method));
+        let reserved =
+            each(Some(&self.exclusive)).filter(|held| held.grant.is_for(program, method));
         let mut paths = reserved.chain(self.openings(program)).map(|held| &held.grant.prefix);
         paths.any(|path| path.len() > prefix.len() && path.starts_with(prefix))
     }
 
     fn openings(&self, program: &str) -> impl Iterator<Item = &Held> {
-        let marks = self.by_program.get(SYS).into_iter().flatten();
+        let marks = each(self.by_program.get(SYS));
         marks.filter(move |held| held.grant.method == OPENED && held.grant.is_for(program, OPENED))
     }
 
@@ -74,17 +75,19 @@ impl GrantTable {
 
     /// Returns the grants that name `key` itself, including expired ones, with their ids.
     pub fn own_grants(&self, key: &PublicKey) -> impl Iterator<Item = (u64, &v1::Grant)> {
-        self.by_key.get(key).into_iter().flatten().map(|held| (held.id, &held.grant))
+        each(self.by_key.get(key)).map(|held| (held.id, &held.grant))
     }
 
     /// Replaces the [own grants](Self::own_grants) of `key` in this copy of the table. Reservations do not change.
     pub fn set_own_grants(&mut self, key: PublicKey, grants: Vec<(u64, v1::Grant)>) {
-        self.by_key.insert(key, grants.into_iter().map(|(id, grant)| Held { id, grant }).collect());
+        let held = grants.into_iter().map(|(id, grant)| Arc::new(Held { id, grant }));
+        self.by_key.insert(key, Arc::new(held.collect()));
     }
 
     /// Adds exclusive `grants` to this copy of the table, as reservations that allow nothing.
     pub fn reserve(&mut self, grants: Vec<v1::Grant>) {
-        self.exclusive.extend(grants.into_iter().map(|grant| Held { id: 0, grant }));
+        let held = grants.into_iter().map(|grant| Arc::new(Held { id: 0, grant }));
+        Arc::make_mut(&mut self.exclusive).extend(held);
     }
 
     /// The index of the entry that created the grant `id`.

@@ -18,11 +18,12 @@ pub(super) enum Args {
     Fail(v1::JobFail),
     Configure(v1::JobRulesChange),
     Schedule(v1::JobSchedule),
+    Reschedule(v1::JobScheduleChange),
     Unschedule(v1::JobScheduleName),
 }
 
 impl Args {
-    pub(super) fn decode(method: &str, args: &[u8]) -> Result<Self> {
+    pub(super) fn decode(semantics: u32, method: &str, args: &[u8]) -> Result<Self> {
         let what = "args of sys";
         Ok(match method {
             "jobs.request" => Self::Request(decode(what, args)?),
@@ -40,6 +41,7 @@ impl Args {
             "jobs.fail" => Self::Fail(decode(what, args)?),
             "jobs.configure" => Self::Configure(decode(what, args)?),
             "jobs.schedule" => Self::Schedule(decode(what, args)?),
+            "jobs.reschedule" if semantics >= 4 => Self::Reschedule(decode(what, args)?),
             "jobs.unschedule" => Self::Unschedule(decode(what, args)?),
             _ => {
                 return Err(Error::not_found(format!(
@@ -69,6 +71,8 @@ impl Args {
             Self::Fail(args) => check::choice::<v1::job_fail::Cause>("cause", args.cause),
             Self::Configure(args) => check::rules(args),
             Self::Schedule(args) => check::schedule(args),
+            // The other fields can be checked only together with the stored ones.
+            Self::Reschedule(args) => check_name("name of the schedule", name_in(args)),
             Self::Unschedule(args) => check_name("name of the schedule", &args.name),
         }
     }
@@ -89,9 +93,14 @@ impl Args {
             }
             Self::Configure(_) => vec![need(jobs::MANAGE)],
             Self::Schedule(args) => schedule_needs(&args),
+            Self::Reschedule(args) => vec![need(jobs::SCHEDULE).at(name_in(&args))],
             Self::Unschedule(args) => vec![need(jobs::SCHEDULE).at(args.name)],
         })
     }
+}
+
+fn name_in(change: &v1::JobScheduleChange) -> &str {
+    change.schedule.as_ref().map_or("", |schedule| &schedule.name)
 }
 
 /// Returns the grants that a schedule's author needs, both when setting it and at each firing.

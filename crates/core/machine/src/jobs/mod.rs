@@ -46,16 +46,17 @@ impl Native for Jobs {
         2
     }
 
-    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
-        let args = Args::decode(method, args)?;
+    fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
+        let args = Args::decode(semantics, method, args)?;
         args.check()?;
         args.needs()
     }
 
     fn apply(&self, call: &mut Call<'_>, method: &str, args: &[u8]) -> Result<Vec<u8>, Fault> {
         let author = &call.context.author;
+        let args = Args::decode(call.context.semantics, method, args)?;
         let editor = &mut call.editor();
-        match Args::decode(method, args)? {
+        match args {
             Args::Request(args) => requests::request(editor, author, args).map(encode),
             Args::Cancel(args) => requests::cancel(editor, author, args.id).map(encode),
             Args::Retry(args) => requests::retry(editor, author, args.id).map(encode),
@@ -66,6 +67,7 @@ impl Native for Jobs {
             Args::Fail(args) => attempts::fail(editor, author, &args).map(encode),
             Args::Configure(args) => rules::configure(editor, args).map(encode),
             Args::Schedule(args) => schedules::set(editor, author, args).map(encode),
+            Args::Reschedule(args) => schedules::change(editor, author, args).map(encode),
             Args::Unschedule(args) => schedules::remove(editor, author, &args.name).map(encode),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::{
     args::schedule_needs,
-    requests,
+    check, requests,
     tables::{DEADLINES, SCHEDULE, key_of},
 };
 use crate::{
@@ -10,6 +10,7 @@ use crate::{
     family::{Editor, rows},
 };
 use althing_protocol::{Error, PublicKey, limits, v1};
+use std::mem;
 use v1::job_schedule::{Missed, Overlap};
 
 pub(super) fn set(
@@ -47,6 +48,87 @@ pub(super) fn set(
     };
     save(editor, name.as_bytes(), &row)?;
     Ok(row)
+}
+
+/// Sets the schedule that results from laying `change` over the stored one.
+pub(super) fn change(
+    editor: &mut Editor<'_>,
+    author: &PublicKey,
+    change: v1::JobScheduleChange,
+) -> Result<v1::JobScheduled, Fault> {
+    let v1::JobScheduleChange { schedule, keep, revision } = change;
+    let mut schedule = schedule.unwrap_or_default();
+    let row = editor.get::<v1::JobScheduled>(SCHEDULE, schedule.name.as_bytes())?;
+    if let Some(row) = &row {
+        requests::check_owner(editor, author, &row.author)?;
+    }
+    let stored = row.and_then(|row| row.schedule);
+    check_revision(&schedule.name, revision.as_deref(), stored.as_ref())?;
+    match stored {
+        Some(stored) => keep_fields(&mut schedule, stored, &keep)?,
+        None if keep.iter().any(|field| field == "cron" || field == "job_type") => {
+            return Err(Error::not_found(format!(
+                "schedule {}: does not exist; a new one needs its times and a job type",
+                schedule.name
+            ))
+            .into());
+        }
+        None => {}
+    }
+    check::schedule(&schedule)?;
+    requests::check_grants(editor, author, &schedule_needs(&schedule))?;
+    set(editor, author, schedule)
+}
+
+fn check_revision(
+    name: &str,
+    seen: Option<&str>,
+    stored: Option<&v1::JobSchedule>,
+) -> Result<(), Error> {
+    let current = stored.map(v1::JobSchedule::revision).unwrap_or_default();
+    let reason = match seen {
+        None => return Ok(()),
+        Some(seen) if seen == current => return Ok(()),
+        Some("") => "exists already; choose another name",
+        Some(_) => {
+            "somebody has changed it in the meantime; look at it again, and repeat your change"
+        }
+    };
+    Err(Error::conflict(format!("schedule {name}: {reason}")))
+}
+
+/// Gives the `fields` of `schedule` the values that they have in `stored`.
+fn keep_fields(
+    schedule: &mut v1::JobSchedule,
+    mut stored: v1::JobSchedule,
+    fields: &[String],
+) -> Result<(), Error> {
+    if !fields.is_sorted_by(|earlier, later| earlier < later) {
+        return Err(Error::invalid("field keep: name each field once, in alphabetical order"));
+    }
+    let spec = schedule.spec.get_or_insert_default();
+    let mut stored_spec = stored.spec.unwrap_or_default();
+    for field in fields {
+        match field.as_str() {
+            "cron" => schedule.cron = mem::take(&mut stored.cron),
+            "zone" => schedule.zone = mem::take(&mut stored.zone),
+            "zone_name" => schedule.zone_name = mem::take(&mut stored.zone_name),
+            "missed" => schedule.missed = stored.missed,
+            "overlap" => schedule.overlap = stored.overlap,
+            "job_type" => spec.job_type = mem::take(&mut stored_spec.job_type),
+            "arguments" => spec.arguments = mem::take(&mut stored_spec.arguments),
+            "inputs" => spec.inputs = mem::take(&mut stored_spec.inputs),
+            "places" => spec.places = mem::take(&mut stored_spec.places),
+            "folder" => spec.folder = mem::take(&mut stored_spec.folder),
+            "requires" => spec.requires = mem::take(&mut stored_spec.requires),
+            "attempts" => spec.attempts = stored_spec.attempts,
+            "priority" => spec.priority = stored_spec.priority,
+            "backoff_us" => spec.backoff_us = stored_spec.backoff_us,
+            "deadline" => spec.deadline = stored_spec.deadline,
+            _ => return Err(Error::invalid("field keep: names an unknown field; see job.proto")),
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn remove(editor: &mut Editor<'_>, author: &PublicKey, name: &str) -> Result<(), Fault> {

@@ -1,14 +1,15 @@
 //! Changing the grant table.
 
 use crate::{
-    Fault, bounds,
-    grants::{GrantTable, Read, check_role, role_key, touch},
+    Fault, Halt, bounds,
+    grants::{GrantTable, check_role, decode_stored, role_key},
     keyspace,
     native::Call,
 };
 use althing_protocol::{Error, NODE_ROLE, PublicKey, Result, limits, v1};
 use althing_state::Key;
 use prost::Message;
+use std::sync::Arc;
 
 pub(super) fn check_member(member: &v1::RoleMember) -> Result<()> {
     check_role(&member.role)?;
@@ -22,35 +23,39 @@ pub(super) fn check_member(member: &v1::RoleMember) -> Result<()> {
 }
 
 pub(super) fn add(call: &mut Call<'_>, grant: &v1::Grant) -> Result<v1::GrantId, Fault> {
-    check_room(call, keyspace::GRANT, "grants")?;
+    check_room("grants", table(call)?.grant_count)?;
     let id = call.context.index << 8 | u64::from(call.context.position);
     let bytes = grant.encode_to_vec();
-    touch(call.scope, &bytes)?;
+    change(call, &bytes, |table| table.add(id, grant.clone()))?;
     call.scope.put(grant_key(id), bytes)?;
     Ok(v1::GrantId { id })
 }
 
 pub(super) fn revoke(call: &mut Call<'_>, id: u64) -> Result<Vec<u8>, Fault> {
-    if call.scope.get(&grant_key(id))?.is_none() {
+    let Some(stored) = call.scope.get(&grant_key(id))? else {
         return Err(Error::not_found(format!(
             "grant {id}: does not exist; `althing grants` lists them"
         ))
         .into());
-    }
-    touch(call.scope, &id.to_be_bytes())?;
+    };
+    let grant = decode_stored("grant", &stored)?;
+    let table = change(call, &id.to_be_bytes(), |table| table.revoke(id, &grant))?;
     call.scope.delete(grant_key(id))?;
-    keep_a_grantor(call)
+    keep_a_grantor(&table)
 }
 
 pub(super) fn role_add(call: &mut Call<'_>, member: &v1::RoleMember) -> Result<Vec<u8>, Fault> {
     let key = PublicKey::try_from(member.key.as_slice())?;
     let stored = role_key(&member.role, &key);
-    // A no-op must not call `touch`: the table would get the same version as after a removal.
+    // A no-op must not count as a change: the table would get the same version as after a removal.
     if call.scope.get(&stored)?.is_some() {
         return Ok(Vec::new());
     }
-    check_room(call, keyspace::ROLE, "roles")?;
-    touch(call.scope, &member.encode_to_vec())?;
+    check_room("roles", table(call)?.membership_count)?;
+    change(call, &member.encode_to_vec(), |table| {
+        table.add_role(key, member.role.clone());
+        Ok(())
+    })?;
     call.scope.put(stored, Vec::new())?;
     Ok(Vec::new())
 }
@@ -63,14 +68,29 @@ pub(super) fn role_remove(call: &mut Call<'_>, member: &v1::RoleMember) -> Resul
             Error::not_found(format!("key {key}: does not hold role {}", member.role)).into()
         );
     }
-    touch(call.scope, &member.encode_to_vec())?;
+    let table = change(call, &member.encode_to_vec(), |table| {
+        table.remove_role(key, &member.role);
+        Ok(())
+    })?;
     call.scope.delete(stored)?;
-    keep_a_grantor(call)
+    keep_a_grantor(&table)
+}
+
+fn table(call: &Call<'_>) -> Result<Arc<GrantTable>, Halt> {
+    call.guests.contracts.grants.get(&*call.scope)
+}
+
+fn change(
+    call: &mut Call<'_>,
+    change: &[u8],
+    amend: impl FnOnce(&mut GrantTable) -> Result<(), Halt>,
+) -> Result<Arc<GrantTable>, Fault> {
+    call.guests.contracts.grants.change(call.scope, change, amend)
 }
 
 /// Rejects a change that would leave the realm without an administrator, which could never be fixed.
-fn keep_a_grantor(call: &Call<'_>) -> Result<Vec<u8>, Fault> {
-    if GrantTable::load(&*call.scope)?.has_grantor() {
+pub(crate) fn keep_a_grantor(table: &GrantTable) -> Result<Vec<u8>, Fault> {
+    if table.has_grantor() {
         return Ok(Vec::new());
     }
     Err(Error::conflict(
@@ -80,8 +100,9 @@ fn keep_a_grantor(call: &Call<'_>) -> Result<Vec<u8>, Fault> {
     .into())
 }
 
-fn check_room(call: &Call<'_>, keyspace: &str, what: &str) -> Result<(), Fault> {
-    let count = call.scope.pairs(keyspace, b"", limits::GRANTS_MAX)?.len();
+fn check_room(what: &str, count: usize) -> Result<(), Fault> {
+    // The count is part of an outcome's text, and has never been shown above the limit.
+    let count = count.min(limits::GRANTS_MAX);
     Ok(bounds::check_room(what, count, limits::GRANTS_MAX, "remove some, or use roles")?)
 }
 

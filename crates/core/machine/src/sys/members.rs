@@ -9,15 +9,19 @@ use crate::{
     native::Call,
 };
 use althing_protocol::{
-    Error, NODE_ROLE, PublicKey, RealmId, Result, check_address, check_labels, limits, v1,
+    Error, NODE_ROLE, OFTEN_OFF, PublicKey, RealmId, Result, check_address, check_labels, limits,
+    v1,
 };
 use althing_state::View;
 use data_encoding::HEXLOWER;
 use prost::Message;
 
-pub(super) fn check_invite(args: &v1::MemberInvite) -> Result<()> {
+/// The fewest voters of which one may fail.
+const VOTERS_FOR_A_FAILURE: usize = 3;
+
+pub(super) fn check_invite(args: &v1::MemberInvite, semantics: u32) -> Result<()> {
     PublicKey::try_from(args.invite.as_slice())?;
-    v1::MemberRole::check(args.role).map(drop)
+    v1::MemberRole::check(args.role, semantics).map(drop)
 }
 
 /// Validates a join request. Its signature proves possession of the invitation's secret.
@@ -35,14 +39,14 @@ pub(super) fn check_report(address: &str, labels: &[v1::Label]) -> Result<()> {
     check_labels(labels)
 }
 
-pub(super) fn check_set(args: &v1::MemberSet) -> Result<()> {
+pub(super) fn check_set(args: &v1::MemberSet, semantics: u32) -> Result<()> {
     let v1::MemberSet { id, role, priority, address, given } = args;
     if role.is_none() && priority.is_none() && address.is_none() && given.is_none() {
         return Err(Error::invalid(format!(
             "member {id}: wants a change of role, priority, address or given labels"
         )));
     }
-    role.map(v1::MemberRole::check).transpose()?;
+    role.map(|role| v1::MemberRole::check(role, semantics)).transpose()?;
     let given = given.as_ref().map_or(&[][..], |given| &given.labels);
     check_report(address.as_deref().unwrap_or_default(), given)
 }
@@ -123,7 +127,7 @@ pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Memb
     call.scope.delete(invite_key(&member.invite))?;
     grants::role_add(call, &node_role(&member))?;
     save(call, &member, "member.joined")?;
-    Ok(member)
+    promote_standbys(call, member)
 }
 
 impl Machine {
@@ -203,10 +207,11 @@ fn check_retry(known: &v1::Member, invite: &[u8]) -> Result<()> {
 pub(super) fn set(call: &mut Call<'_>, args: v1::MemberSet) -> Result<v1::Member, Fault> {
     let all = members::list(call.scope)?;
     let mut member = current(&all, args.id)?.clone();
-    let role = args.role.map(v1::MemberRole::check).transpose()?;
+    let role =
+        args.role.map(|role| v1::MemberRole::check(role, call.context.semantics)).transpose()?;
     match role {
         Some(v1::MemberRole::Voter) if !member.is_voter() => check_voter_room(&all)?,
-        Some(v1::MemberRole::Learner) => keep_a_voter(&all, args.id)?,
+        Some(v1::MemberRole::Learner | v1::MemberRole::Standby) => keep_a_voter(&all, args.id)?,
         _ => {}
     }
     member.role = args.role.unwrap_or(member.role);
@@ -214,7 +219,30 @@ pub(super) fn set(call: &mut Call<'_>, args: v1::MemberSet) -> Result<v1::Member
     member.address = args.address.unwrap_or(member.address);
     member.given = args.given.map_or(member.given, |given| given.labels);
     save(call, &member, "member.changed")?;
-    Ok(member)
+    promote_standbys(call, member)
+}
+
+/// Gives the standbys a vote if that makes three voters or more. Two would be frailer than one, because each write needs
+/// both. Returns `changed` as it is afterwards.
+fn promote_standbys(call: &mut Call<'_>, mut changed: v1::Member) -> Result<v1::Member, Fault> {
+    let mut all = members::list(call.scope)?;
+    let voters = all.iter().filter(|member| member.is_voter()).count();
+    all.retain(|member| {
+        member.is_current()
+            && member.role() == v1::MemberRole::Standby
+            && !member.labels().contains_key(OFTEN_OFF)
+    });
+    if voters + all.len() < VOTERS_FOR_A_FAILURE {
+        return Ok(changed);
+    }
+    for mut standby in all.into_iter().take(limits::VOTERS_MAX.saturating_sub(voters)) {
+        standby.set_role(v1::MemberRole::Voter);
+        save(call, &standby, "member.changed")?;
+        if standby.id == changed.id {
+            changed = standby;
+        }
+    }
+    Ok(changed)
 }
 
 pub(super) fn report(call: &mut Call<'_>, args: v1::MemberReport) -> Result<v1::Member, Fault> {
@@ -232,6 +260,7 @@ fn update(
     if (&member.address, &member.labels) != (&address, &labels) {
         (member.address, member.labels) = (address, labels);
         save(call, &member, "member.changed")?;
+        return promote_standbys(call, member);
     }
     Ok(member)
 }

@@ -22,6 +22,7 @@ use althing_state::View;
 use prost::Message;
 use std::sync::Arc;
 
+pub(crate) use grants::keep_a_grantor;
 pub use kv::{Pair, decode_pair, encode_pair};
 
 /// The `sys` program. All its state is stored in the scope.
@@ -136,7 +137,7 @@ impl Args {
     }
 
     /// Refuses arguments that are malformed or exceed a limit.
-    fn check(&self, realm: &RealmId) -> Result<()> {
+    fn check(&self, realm: &RealmId, semantics: u32) -> Result<()> {
         match self {
             Self::Put(put) => kv::check_put(put),
             Self::Delete(delete) => kv::check_key(&delete.key),
@@ -147,10 +148,10 @@ impl Args {
             Self::Stage(stage) => programs::check(stage),
             Self::Rollback(args) => programs::check_rollback(args),
             Self::ProgramRules(args) => lifecycle::check_rules(args),
-            Self::MemberInvite(args) => members::check_invite(args),
+            Self::MemberInvite(args) => members::check_invite(args, semantics),
             Self::MemberUninvite(args) => PublicKey::try_from(args.invite.as_slice()).map(drop),
             Self::MemberJoin(args) => members::check_join(realm, args),
-            Self::MemberSet(args) => members::check_set(args),
+            Self::MemberSet(args) => members::check_set(args, semantics),
             Self::MemberReport(args) => members::check_report(&args.address, &args.labels),
             // `needs` checks the keys of a transaction, and the id of a program.
             Self::Txn(_) | Self::Activate(_) => Ok(()),
@@ -199,7 +200,7 @@ impl Native for Sys {
 
     fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
         let args = self.args(semantics, method, args)?;
-        args.check(&self.realm)?;
+        args.check(&self.realm, semantics)?;
         args.needs(method)
     }
 

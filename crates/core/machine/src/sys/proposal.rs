@@ -75,7 +75,9 @@ pub(super) fn prerequisites(
                 None => Vec::new(),
             }
         }
-        Args::MemberSet(args) if args.role.is_some() && args.role() == v1::MemberRole::Learner => {
+        Args::MemberSet(args)
+            if matches!(args.role(), v1::MemberRole::Learner | v1::MemberRole::Standby) =>
+        {
             vec![QuorumWithout(args.id)]
         }
         Args::MemberRemove(args) => vec![QuorumWithout(args.id)],

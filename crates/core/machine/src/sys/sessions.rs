@@ -12,7 +12,7 @@ pub(super) fn check(open: &v1::SessionOpen) -> Result<()> {
 /// Opens a session. Its number combines the entry's index and the instruction's position, so it is never reused. At the
 /// limit, the author's least recently used session is closed, because every client crash leaks one.
 pub(super) fn open(call: &mut Call<'_>, open: v1::SessionOpen) -> Result<v1::SessionOpened, Fault> {
-    let author = call.context.author;
+    let author = call.context.signer;
     let mut open_now = sessions::list(call.scope, &author)?;
     open_now.sort_by_key(|session| (session.state.used, session.session));
     let excess = (open_now.len() + 1).saturating_sub(limits::SESSIONS_PER_AUTHOR_MAX);
@@ -27,7 +27,7 @@ pub(super) fn open(call: &mut Call<'_>, open: v1::SessionOpen) -> Result<v1::Ses
 }
 
 pub(super) fn close(call: &mut Call<'_>, session: u64) -> Result<Vec<u8>, Fault> {
-    let author = call.context.author;
+    let author = call.context.signer;
     if session == 0 {
         return Err(Error::invalid("session 0: every author has it, it cannot be closed").into());
     }

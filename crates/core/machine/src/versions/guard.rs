@@ -1,14 +1,13 @@
 //! Intake checks on migrations that compare a program's components. None of them affects an outcome.
 //!
-//! The outcomes of semantics 1 and 2 are frozen, so only the intake can refuse a harmful step there. It also covers the
-//! versions from before a switch: only their components show whether they migrated, and apply must not wait for an old
-//! component that may be lost.
+//! They also cover the versions from before the switch to semantics 3: only their components show whether they migrated,
+//! and apply must not wait for an old component that may be lost.
 
 use super::{
     Change, DataVersion, History, Retention, SINCE, outdated_image, outdated_step, version_of,
 };
 use crate::{Fault, Halt, Prerequisite, actor::records, grants::Read, programs};
-use althing_protocol::{ACTOR, Batch, Cause, Error, Hash, Result, SYS, decode, v1};
+use althing_protocol::{ACTOR, Batch, Error, Hash, Result, SYS, decode, v1};
 use althing_state::View;
 use std::collections::BTreeMap;
 
@@ -35,6 +34,10 @@ impl Guard<'_> {
     fn inspect(&mut self, instruction: &v1::Instruction) -> Result<(), Fault> {
         let v1::Instruction { program_id, method, args, .. } = instruction;
         match (program_id.as_str(), method.as_str()) {
+            // The earlier numbers call `migrate` for every build, which could convert the data twice.
+            (SYS, "stage" | "activate" | "rollback") if self.view.semantics()? < SINCE => {
+                Err(Error::awaits_upgrade("changing a program").into())
+            }
             (SYS, "stage") => {
                 let v1::Stage { program, image, manifest, .. } = decode(ARGS, args)?;
                 self.program(&program)?.staged =
@@ -68,12 +71,8 @@ impl Guard<'_> {
             let history = History::of(self.view, &info)?;
             self.forbid_crossing(program, &history, &next)?;
             self.forbid_relabelling(&info, &history, active, &next)?;
-            if self.view.semantics()? >= SINCE {
-                self.forbid_skip(program, &history, active, &next)?;
-                self.forbid_other_format(program, &history, active, &next)?;
-            } else if active.image != next.image && self.has_data(program)? {
-                self.forbid_repeat(program, &history, active, &next)?;
-            }
+            self.forbid_skip(program, &history, active, &next)?;
+            self.forbid_other_format(program, &history, active, &next)?;
         }
         let index = self.view.applied().index + 1;
         programs::take_over(self.program(program)?, next, index, Retention::Images);
@@ -93,24 +92,6 @@ impl Guard<'_> {
             for image in later.untracked.iter().filter(|it| !ran_before || **it != next.image) {
                 self.refuse_if_all_migrate(&[image], outdated_image(program, next, later))?;
             }
-        }
-        Ok(())
-    }
-
-    /// Refuses to migrate data that already has the version of `next`.
-    fn forbid_repeat(
-        &mut self,
-        program: &str,
-        history: &History,
-        active: &v1::ImageInfo,
-        next: &v1::ImageInfo,
-    ) -> Result<()> {
-        let refusal = repeated_migration(program, active, next);
-        if history.change(active, next) == Change::Rebuild {
-            return self.refuse_if_all_migrate(&[&next.image], refusal);
-        }
-        for earlier in history.entry(next).iter().flat_map(|entry| &entry.untracked) {
-            self.refuse_if_all_migrate(&[&next.image, earlier], refusal.clone())?;
         }
         Ok(())
     }
@@ -260,15 +241,4 @@ fn skipped_migration(program: &str, next: &v1::ImageInfo) -> Error {
          its migration would not run; give it a new version in the manifest",
         version_of(next)
     ))
-}
-
-fn repeated_migration(program: &str, active: &v1::ImageInfo, next: &v1::ImageInfo) -> Error {
-    Error::conflict(format!(
-        "program {program}: version {} has already run on this data, and this realm calls `migrate` for \
-         every build, which could convert the data twice; raise the version in the manifest to migrate \
-         from {}, or run `althing semantics {SINCE}`, which migrates once per version",
-        version_of(next),
-        version_of(active)
-    ))
-    .because(Cause::SemanticsTooOld)
 }

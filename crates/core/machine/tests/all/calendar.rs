@@ -1,32 +1,32 @@
-//! Tests schedule firing times, with examples and by comparing against croner in real time zones.
+//! Tests schedule firing times, with examples and by comparing against croner, with the rules of real time zones.
 
 use althing_machine::Calendar;
-use chrono::{DateTime, Offset as _, TimeZone as _};
-use chrono_tz::Tz;
+use chrono::DateTime;
 use croner::parser::{CronParser, FixedTimeRule};
+use jiff::{Timestamp, tz::TimeZone};
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed};
 
 const SECOND_US: u64 = 1_000_000;
 const BERLIN: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
 const NUUK: &str = "<-02>2<-01>,M3.5.0/-1,M10.5.0/0";
 
-/// Zones, each with the last line of its TZif file.
-const ZONES: &[(Tz, &str)] = &[
-    (Tz::UTC, "UTC0"),
-    (Tz::Africa__Cairo, "EET-2EEST,M4.5.5/0,M10.5.4/24"),
-    (Tz::America__Havana, "CST5CDT,M3.2.0/0,M11.1.0/1"),
-    (Tz::America__Nuuk, NUUK),
-    (Tz::America__Santiago, "<-04>4<-03>,M9.1.6/24,M4.1.6/24"),
-    (Tz::America__St_Johns, "NST3:30NDT,M3.2.0,M11.1.0"),
-    (Tz::Antarctica__Troll, "<+00>0<+02>-2,M3.5.0/1,M10.5.0/3"),
-    (Tz::Asia__Jerusalem, "IST-2IDT,M3.4.4/26,M10.5.0"),
-    (Tz::Asia__Kathmandu, "<+0545>-5:45"),
-    (Tz::Australia__Lord_Howe, "<+1030>-10:30<+11>-11,M10.1.0,M4.1.0"),
-    (Tz::Europe__Berlin, BERLIN),
-    (Tz::Europe__Dublin, "IST-1GMT0,M10.5.0,M3.5.0/1"),
-    (Tz::Pacific__Chatham, "<+1245>-12:45<+1345>,M9.5.0/2:45,M4.1.0/3:45"),
+/// The last lines of TZif files. They stand here so that no update of tzdata changes the test.
+const ZONES: &[&str] = &[
+    "UTC0",
+    "EET-2EEST,M4.5.5/0,M10.5.4/24", // Cairo
+    "CST5CDT,M3.2.0/0,M11.1.0/1",    // Havana
+    NUUK,
+    "<-04>4<-03>,M9.1.6/24,M4.1.6/24",      // Santiago
+    "NST3:30NDT,M3.2.0,M11.1.0",            // St Johns
+    "<+00>0<+02>-2,M3.5.0/1,M10.5.0/3",     // Troll
+    "IST-2IDT,M3.4.4/26,M10.5.0",           // Jerusalem
+    "<+0545>-5:45",                         // Kathmandu
+    "<+1030>-10:30<+11>-11,M10.1.0,M4.1.0", // Lord Howe
+    BERLIN,
+    "IST-1GMT0,M10.5.0,M3.5.0/1",                   // Dublin
+    "<+1245>-12:45<+1345>,M9.5.0/2:45,M4.1.0/3:45", // Chatham
 ];
-/// The period, 2025 to 2084, in which the rules in `ZONES` match the real time zones.
+/// 2025 to 2084.
 const YEARS: std::ops::Range<i64> = 1_740_000_000..3_600_000_000;
 
 /// Asserts that `times` are consecutive firings, starting from the first.
@@ -157,26 +157,27 @@ fn odd_zone() -> impl Strategy<Value = String> {
     (offset, offset, change, change).prop_map(|(a, b, c, d)| format!("AAA{a}BBB{b},{c},{d}"))
 }
 
-fn compare(cron: &str, (zone, rule): (Tz, &str), from: i64) {
+fn compare(cron: &str, rule: &str, from: i64) {
     let is_wild = cron.split(' ').take(3).any(|field| field.starts_with('*'));
     let fixed = if is_wild { FixedTimeRule::NoWildcard } else { FixedTimeRule::All };
     let theirs = CronParser::builder().fixed_time_rule(fixed).build().parse(cron).unwrap();
     let ours = Calendar::parse(cron, rule).unwrap();
-    let mut at = zone.timestamp_opt(from, 0).unwrap();
+    let zone = TimeZone::posix(rule).unwrap();
+    let zoned = |second| Timestamp::from_second(second).unwrap().to_zoned_datetime(zone.clone());
+    let mut at = zoned(from);
     for _ in 0..8 {
-        let us = ours.next_after(at.timestamp() as u64 * SECOND_US).unwrap();
-        let next = zone.timestamp_opt((us / SECOND_US) as i64, 0).unwrap();
+        let us = ours.next_after(at.timestamp().as_second() as u64 * SECOND_US).unwrap();
+        let next = zoned((us / SECOND_US) as i64);
         assert_eq!(next, theirs.find_next_occurrence(&at, false).unwrap(), "after {at}");
         at = next;
     }
 }
 
-/// The hour of the zone's next offset change, if there is one within a year.
-fn next_change(zone: Tz, from: i64) -> Option<i64> {
-    let offset = |at| zone.timestamp_opt(at, 0).unwrap().offset().fix();
-    let differs = |at: &i64| offset(*at) != offset(from);
-    let week = (from..).step_by(7 * 86_400).take(53).find(differs)?;
-    (from.max(week - 7 * 86_400)..).step_by(3_600).find(differs)
+/// The zone's next offset change, if it has one.
+fn next_change(rule: &str, from: i64) -> Option<i64> {
+    let zone = TimeZone::posix(rule).unwrap();
+    let change = zone.following(Timestamp::from_second(from).unwrap()).next()?;
+    Some(change.timestamp().as_second())
 }
 
 proptest! {
@@ -189,7 +190,7 @@ proptest! {
         month in field(1, 12),
         weekday in prop_oneof![r"\*", list(0, 6)],
         // If a DST gap ends on a non-matching day, croner drops the firing.
-        zone in select(ZONES).prop_filter("a gap ends at midnight", |zone| zone.1 != NUUK),
+        zone in select(ZONES).prop_filter("a gap ends at midnight", |zone| *zone != NUUK),
         from in YEARS,
     ) {
         compare(&format!("{time} {day} {month} {weekday}"), zone, from);
@@ -199,7 +200,7 @@ proptest! {
     fn firings_match_croner_around_dst_changes(
         time in time(), zone in select(ZONES), from in YEARS, shift in -9_000..3_600i64,
     ) {
-        compare(&format!("{time} * * *"), zone, next_change(zone.0, from).unwrap_or(from) + shift);
+        compare(&format!("{time} * * *"), zone, next_change(zone, from).unwrap_or(from) + shift);
     }
 
     #[test]

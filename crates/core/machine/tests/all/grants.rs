@@ -1,8 +1,10 @@
 //! Grants, roles and exclusive prefixes.
 
 use crate::common::{World, failure, founder, grant, key, output};
+use althing_machine::Machine;
 use althing_protocol::{Kind, sys, v1};
 use althing_state::Key;
+use std::sync::Arc;
 
 /// The original requirement: "Only accept writes to /processed_photos/* if signed by the desktop's key".
 #[test]
@@ -152,4 +154,32 @@ fn malformed_grant_errors_name_the_field() {
     check(&mut world, v1::Grant { program: "a/b".into(), ..good.clone() }, "program");
     check(&mut world, v1::Grant { method: "put|".into(), ..good.clone() }, "method");
     check(&mut world, v1::Grant { prefix: vec![b'a'; 5_000], ..good }, "prefix");
+}
+
+#[test]
+fn a_table_that_follows_each_change_equals_one_that_is_loaded() {
+    let mut world = World::new();
+    let check = |world: &World| {
+        let fresh = Machine::new(world.realm, Arc::clone(&world.images) as _, Vec::new());
+        let view = world.view();
+        assert_eq!(world.machine.grants(&view).unwrap(), fresh.grants(&view).unwrap());
+    };
+    let subjects =
+        [format!("key:{}", key(2).public()), "role:a".into(), "program:b".into(), "any".into()];
+    let mut ids = Vec::new();
+    for (subject, exclusive) in subjects.iter().flat_map(|it| [(it, false), (it, true)]) {
+        let grant =
+            v1::Grant { subject: subject.clone(), exclusive, ..grant(&key(2), "sys", "put", "/x") };
+        ids.push(world.grant(grant));
+        check(&world);
+    }
+    let member = |role: &str| v1::RoleMember { role: role.into(), key: key(2).public().0.into() };
+    let roles = ["a", "b", "a"].map(|role| sys::role_add(&member(role)));
+    let removals = ["a", "b", "b"].map(|role| sys::role_remove(&member(role)));
+    // The founder's own grant has the id 1. It is the last to allow granting, so its revocation is rolled back.
+    let revocations = ids.into_iter().chain([1]).map(sys::revoke);
+    for instruction in roles.into_iter().chain(removals).chain(revocations) {
+        world.run(&founder(), instruction);
+        check(&world);
+    }
 }

@@ -22,6 +22,7 @@ mod kv;
 mod members;
 mod migration;
 mod nested;
+mod people;
 mod programs;
 mod proposal;
 mod semantics;

@@ -362,6 +362,23 @@ fn member_set_leaves_omitted_fields_unchanged() {
 }
 
 #[test]
+fn standbys_vote_once_there_are_three_unless_they_are_often_off() {
+    use v1::MemberRole::{Learner, Standby, Voter};
+    let mut world = World::new();
+    assert_eq!(joined(&mut world, 20, Standby).role(), Standby);
+    joined(&mut world, 22, Learner);
+    let token = invite(&mut world, 24, Standby);
+    take(&mut world, &token.join(&key(25).public(), "", vec![label("often_off", "yes")]));
+    assert_eq!(current(&world), [(1, Voter), (2, Standby), (3, Learner), (4, Standby)]);
+
+    assert_eq!(joined(&mut world, 26, Standby).role(), Voter);
+    assert_eq!(current(&world), [(1, Voter), (2, Voter), (3, Learner), (4, Standby), (5, Voter)]);
+    output(&world.run(&founder(), sys::member_remove(5)));
+    output(&world.run(&founder(), set(2, Standby)));
+    assert_eq!(current(&world)[..2], [(1, Voter), (2, Standby)]);
+}
+
+#[test]
 fn voter_count_is_limited() {
     let mut world = World::new();
     for n in 2..=limits::VOTERS_MAX as u8 {

@@ -21,7 +21,7 @@ async fn dialling_an_unresponsive_listener_times_out() {
     check_error(node.ask(&peer, ECHO, short).await, &["unavailable", "no connection", "200ms"]);
     assert!(began.elapsed() < limits::HANDSHAKE_MAX / 2);
     // A caller with a longer deadline waits for the same dial, and gets its error.
-    check_error(node.ask(&peer, ECHO, SOON).await, &["unavailable", "no answer in 5s"]);
+    check_error(node.ask(&peer, ECHO, SOON).await, &["unavailable", "no answer in 8s"]);
     let took = began.elapsed();
     assert!(took >= limits::HANDSHAKE_MAX && took < limits::HANDSHAKE_MAX * 2, "{took:?}");
 }

@@ -1,17 +1,22 @@
-//! Per-item read authorisation for lists, searches, watches and the trash.
+//! What the gate asks of the grant table, besides a single grant: which items a caller may see, what a [`Grantee`] holds,
+//! and the [`Privacy`] of paths.
 //!
 //! A grant for the prefix authorises a request, but there may be a private folder below the prefix. So a response holds
 //! its items in a [`Visible`]. Adding an item requires a [`Clearance`], which only a [`ReadCheck`] can create.
 
+mod grantee;
 mod join_record;
 mod joins;
 mod links;
+mod privacy;
 mod visible;
 
+pub use grantee::Grantee;
 pub use join_record::record_joins;
 pub(crate) use joins::JoinCache;
 pub(crate) use links::AttachedLinks;
 pub use links::LinkGrants;
+pub use privacy::Privacy;
 pub use visible::Visible;
 
 use crate::{GrantTable, Realm};
@@ -19,12 +24,11 @@ use althing_machine::Subject;
 use althing_operations::{Authority, Caller, Context};
 use althing_protocol::{Error, PublicKey, RequiredGrant, Result, SYS, is_prefix};
 use joins::Joins;
+use privacy::READS;
 use std::sync::Arc;
 
 /// The prefix of node records, which include the events of all topics and the trash of all folders.
 const NODE_RECORDS_PREFIX: &[u8] = b"/.althing/nodes/";
-/// An exclusive grant for one of these methods makes a folder private.
-const READS: [&str; 2] = ["get", "list"];
 
 /// Proof that an item passed a [`ReadCheck`].
 #[derive(Debug)]
@@ -130,7 +134,7 @@ impl ReadCheck {
         let reads_both = |subject: Subject<'_>| {
             needs.iter().all(|need| self.table.allows(subject, need, self.now_us))
         };
-        is_private(&self.table, path.as_bytes(), self.now_us)
+        Privacy::of(&self.table, self.now_us).is_private(path.as_bytes())
             && !self.table.subjects().any(reads_both)
     }
 
@@ -189,11 +193,6 @@ pub fn check_record_of_nodes(realm: &Realm, context: &Context, path: &[u8]) -> R
             path.escape_ascii()
         ))
     })
-}
-
-/// Returns whether an exclusive grant restricts reading `path`.
-pub fn is_private(table: &GrantTable, path: &[u8], now_us: u64) -> bool {
-    READS.iter().any(|method| table.is_reserved(&RequiredGrant::new(SYS, *method).at(path), now_us))
 }
 
 fn shown_since(

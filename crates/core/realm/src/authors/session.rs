@@ -2,7 +2,7 @@
 
 use super::merged_calls::MergedCalls;
 use crate::{halt::internal, intake::Origin, realm::Core};
-use althing_protocol::{Batch, Error, Kind, Result, SecretKey, limits, released, sign, sys, v1};
+use althing_protocol::{Batch, Error, Kind, Result, SecretKey, limits, phrases, sign, sys, v1};
 use prost::Message;
 use rand::Rng;
 use std::{collections::BTreeSet, ops::Range, sync::Arc};
@@ -110,7 +110,7 @@ impl Signer {
 
 /// Returns whether the envelope had no effect because its session is closed.
 fn is_closed(session: u64, result: &Result<Vec<v1::Outcome>>) -> bool {
-    let is_missing = |error: &Error| released::closed_session(error) == Some(session);
+    let is_missing = |error: &Error| phrases::closed_session(error) == Some(session);
     match result {
         Err(error) => is_missing(error),
         Ok(outcomes) => outcomes.iter().all(|outcome| match &outcome.result {

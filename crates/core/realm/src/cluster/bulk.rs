@@ -51,6 +51,11 @@ impl Realm {
     pub fn leads(&self) -> bool {
         self.core.cluster.leads()
     }
+
+    /// Follows [`Self::leads`].
+    pub fn leadership(&self) -> tokio::sync::watch::Receiver<bool> {
+        self.core.cluster.leadership.subscribe()
+    }
 }
 
 impl Cluster {

@@ -80,9 +80,12 @@ fn end(core: &Core, index: u64) -> Result<()> {
 /// Ends the membership if the state has removed this node and Raft no longer needs it. Until then, the others may
 /// need its vote to commit the removal.
 pub(super) fn end_if_removed(core: &Core) -> Result<()> {
-    let Some(index) = core.cluster.links.directory().removed_at(core.cluster.me) else {
-        return Ok(());
-    };
+    let removed_at = core.cluster.links.directory().removed_at(core.cluster.me);
+    // A member that was off, or that still believes that it leads, learns of its removal only from the refusals.
+    if core.cluster.pulse.is_told_of_removal() {
+        return end(core, removed_at.unwrap_or(0));
+    }
+    let Some(index) = removed_at else { return Ok(()) };
     let standing = core.cluster.standing()?;
     let votes = standing.members.voters.contains(&core.cluster.me);
     let is_needed = standing.leads || (votes && core.cluster.pulse.refusal().is_none());

@@ -2,7 +2,7 @@
 
 use super::message::Members;
 use althing_peers::{Peer, PeerRole};
-use althing_protocol::{Error, PublicKey, Result, v1};
+use althing_protocol::{Cause, Error, PublicKey, Result, v1};
 use std::collections::{BTreeMap, BTreeSet, HashMap, btree_map::Entry};
 
 /// The member list as of a log index.
@@ -87,7 +87,7 @@ impl MemberDirectory {
                 "key {key}: was member {} until entry {}, and a removed key can never join again; keep its data \
                  directory, and join with an empty data directory in another location",
                 member.id, member.removed
-            ))),
+            )).because(Cause::Removed)),
         }
     }
 

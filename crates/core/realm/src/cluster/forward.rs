@@ -7,7 +7,6 @@ use super::{
     Cluster, Comparison, history, kind,
     live::{InLog, LiveMember},
     message::Outcomes,
-    semantics::name_old_leader,
 };
 use crate::{halt::internal, intake::Origin, realm::Core};
 use althing_log::Leadership;
@@ -191,8 +190,7 @@ impl Cluster {
 
     async fn send_to_leader(&self, id: u64, envelope: &v1::Envelope) -> Result<Outcomes> {
         let body = Bytes::from(envelope.encode_to_vec());
-        let answer = self.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await;
-        let answer = answer.map_err(|error| name_old_leader(id, error))?;
+        let answer = self.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await?;
         // A malformed response is not a rejection: the envelope may have taken effect.
         decode("outcomes of the leader", &answer).map_err(internal)
     }

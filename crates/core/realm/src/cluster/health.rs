@@ -5,15 +5,17 @@
 //!
 //! An unfit node hands over the leadership, and does not stand for election until it is fit again. A node is unfit if
 //! its realm stopped, its data was rolled back, its disk is low, or its apply waits for an image or a capsule. It is
-//! also unfit if its clock differs from the majority's, because entries get the leader's time.
+//! also unfit if its clock differs from the majority's, because entries get the leader's time, or if another
+//! voter has much faster links.
 
 use super::{
     Cluster, clock, history, kind,
     message::{Poll, read},
     reach::Reach,
+    slow_links::Distance,
 };
 use crate::{intake::now_us, log_clock::Reading, realm::Core, tasks::every, unfit::Unfit};
-use althing_protocol::{Build, Error, Kind, Result, SEMANTICS, v1};
+use althing_protocol::{Build, Cause, Error, Kind, Result, SEMANTICS, v1};
 use futures::future::join_all;
 use parking_lot::Mutex;
 use prost::Message;
@@ -50,10 +52,10 @@ pub(crate) struct Health {
     /// The responder's version, from [`Build::to_semver`].
     #[prost(string, tag = "5")]
     pub(crate) version: String,
-    /// Members reachable from the responder. Not sent by older releases.
+    /// Members reachable from the responder.
     #[prost(message, optional, tag = "6")]
     pub(crate) reach: Option<Reach>,
-    /// Identifier for the cause of `unfit`. Not sent by older releases.
+    /// Identifier for the cause of `unfit`.
     #[prost(string, tag = "7")]
     pub(crate) unfit_cause: String,
     /// Whether the responder started from an old copy of its data and has not caught up.
@@ -62,6 +64,9 @@ pub(crate) struct Health {
     /// Address hints for members that cannot reach a leader.
     #[prost(btree_map = "uint64, string", tag = "9")]
     pub(crate) hints: BTreeMap<u64, String>,
+    /// The responder's round trip to a majority of the voters, if it is connected to one.
+    #[prost(uint32, optional, tag = "10")]
+    pub(crate) majority_ms: Option<u32>,
 }
 
 /// A health report, and the time of its arrival.
@@ -97,9 +102,10 @@ pub(crate) struct Pulse {
     /// Description of the skew, if this node's clock disagrees with the majority.
     clock: Mutex<Option<String>>,
     /// Error message from a member that rejects this node.
-    refusal: Mutex<Option<String>>,
+    refusal: Mutex<Option<Error>>,
     /// Error message from a member that rejects this node because another running node uses the same key.
     refusal_as_copy: Mutex<Option<String>>,
+    pub(super) distance: Mutex<Distance>,
 }
 
 impl Pulse {
@@ -143,7 +149,12 @@ impl Pulse {
 
     /// Returns why other members reject this node, if they do.
     pub(crate) fn refusal(&self) -> Option<String> {
-        self.refusal.lock().clone()
+        self.refusal.lock().as_ref().map(|error| error.message.clone())
+    }
+
+    /// Whether another member has said that this one was removed.
+    pub(super) fn is_told_of_removal(&self) -> bool {
+        self.refusal.lock().as_ref().is_some_and(|error| error.is(Cause::Removed))
     }
 
     pub(super) fn refusal_as_copy(&self) -> Option<String> {
@@ -153,7 +164,7 @@ impl Pulse {
     /// Records any rejections among one polling round's `errors`.
     fn refused_with(&self, errors: &[Error]) {
         let of_kind = |kind| errors.iter().rfind(|error| error.kind == kind);
-        *self.refusal.lock() = of_kind(Kind::Denied).map(|error| error.message.clone());
+        *self.refusal.lock() = of_kind(Kind::Denied).cloned();
         *self.refusal_as_copy.lock() = of_kind(Kind::Conflict).map(|error| error.message.clone());
     }
 
@@ -194,11 +205,15 @@ impl Core {
         if self.disk.is_low() {
             return Some(Unfit::DiskLow);
         }
-        self.execution.waits_for().or_else(|| self.cluster.pulse.clock().map(Unfit::WrongClock))
+        let pulse = &self.cluster.pulse;
+        (self.execution.waits_for())
+            .or_else(|| pulse.clock().map(Unfit::WrongClock))
+            .or_else(|| pulse.distance.lock().is_too_far.then_some(Unfit::SlowLink))
     }
 
     pub(crate) fn health(&self) -> Health {
         let unfit = self.why_cannot_lead();
+        let round_trip = self.cluster.pulse.distance.lock().round_trip;
         Health {
             now_us: now_us(),
             applied: self.progress.applied(),
@@ -209,6 +224,7 @@ impl Core {
             reach: Some(self.cluster.polls.reach()),
             has_gone_back: self.cluster.history.has_gone_back(),
             hints: self.cluster.links.hints.to_pass_on(),
+            majority_ms: round_trip.map(|it| it.as_millis() as u32),
         }
     }
 }
@@ -230,6 +246,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         note_since(&core.cluster.pulse.leaderless_since, is_leaderless);
         core.cluster.elections.term_is(standing.term);
         let voters = &standing.members.voters;
+        core.cluster.adapt_to_links(voters, core.options.election_timeout);
         let mut polled = core.cluster.others();
         polled
             .retain(|id| asks || voters.contains(id) || core.cluster.history.has_passed_over(*id));

@@ -61,7 +61,6 @@ pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let answer = move |images: &NodeImages| match images.prepare_from_anywhere(&hash)?.state {
         // A rejected image counts as ready, because it does not block the apply thread.
         ImageState::Ready | ImageState::Refused => Ok(vec![1]),
-        // Older releases treat any response other than `[1]` as "not ready".
         _ => Ok([&[0], images.progress(&hash).as_bytes()].concat()),
     };
     Ok(blocking_with(&core.execution.images, answer).await?.into())
@@ -191,8 +190,7 @@ async fn progress_on(core: &Arc<Core>, id: u64, hash: &Hash) -> Option<String> {
     };
     match answer.as_deref() {
         Ok([1]) => None,
-        Ok([] | [_]) => Some("runs an older release, which reports no progress".into()),
-        Ok([_, words @ ..]) => Some(String::from_utf8_lossy(words).into()),
+        Ok(answer) => Some(String::from_utf8_lossy(answer.get(1..).unwrap_or_default()).into()),
         Err(error) => Some(format!("did not report its status ({})", error.message)),
     }
 }

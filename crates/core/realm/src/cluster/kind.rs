@@ -59,5 +59,8 @@ pub(crate) const ADDRESSES: Kind = Kind(23);
 /// The kinds that carry Raft's traffic.
 pub(crate) const RAFT_KINDS: [Kind; 3] = [RAFT, APPENDS, SNAPSHOT];
 
+/// The kinds that yield to all others on a busy connection.
+pub(crate) const BULK_KINDS: [Kind; 3] = [BULK, SNAPSHOT, SEED_PART];
+
 /// The kinds that a non-member may send.
 pub(crate) const FOR_STRANGERS: [Kind; 2] = [JOIN, INTRODUCE];

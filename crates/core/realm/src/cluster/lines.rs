@@ -180,7 +180,8 @@ pub(crate) async fn run(core: Arc<Core>) {
 
 /// Returns the former members to probe. Only the recovered member probes, because they recognise no other current key.
 fn to_probe(core: &Core) -> Vec<v1::Member> {
-    let Some(own) = core.cluster.lines.own.load_full() else { return Vec::new() };
+    let own = core.cluster.lines.own.load_full().filter(|_| core.options.probes_former_members);
+    let Some(own) = own else { return Vec::new() };
     if own.member != core.cluster.me || now_us().saturating_sub(own.at_us) > PROBES_US_MAX {
         return Vec::new();
     }

@@ -5,7 +5,7 @@ use super::{
 };
 use crate::{replica::RealmLog, transfer::Outbox};
 use althing_log::SnapshotFile;
-use althing_peers::{Kind, Peer, Peers, Pipe};
+use althing_peers::{Kind, LinkQuality, Peer, Peers, Pipe};
 use althing_protocol::{Error, RealmId, Result};
 use arc_swap::{ArcSwap, ArcSwapOption};
 use bytes::Bytes;
@@ -77,6 +77,11 @@ impl Links {
     pub(super) fn connected_since(&self, id: u64) -> Option<Instant> {
         let (peers, peer) = self.to(id).ok()?;
         peers.connected_since(&peer.key)
+    }
+
+    pub(super) fn quality(&self, id: u64) -> Option<LinkQuality> {
+        let (peers, peer) = self.to(id).ok()?;
+        peers.quality(&peer.key)
     }
 
     pub(super) fn has_twin(&self, id: u64) -> bool {

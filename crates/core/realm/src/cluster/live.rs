@@ -8,7 +8,7 @@ use super::{
     message::{Poll, read},
 };
 use crate::Realm;
-use althing_log::Leadership;
+use althing_log::{Elastic, Leadership};
 use althing_protocol::Result;
 use prost::Message;
 use std::{collections::BTreeMap, time::Duration};
@@ -51,11 +51,17 @@ pub(crate) struct LiveMember {
     /// How long the member has lagged without making progress. Only set above the stall threshold.
     #[prost(uint64, optional, tag = "6")]
     pub(crate) stalled_ms: Option<u64>,
-    /// How the member's history compares with the reporting node's. Not sent by older releases.
+    /// How the member's history compares with the reporting node's.
     #[prost(enumeration = "Comparison", tag = "7")]
     pub(crate) history: i32,
     #[prost(message, optional, tag = "8")]
     pub(crate) fork: Option<Fork>,
+    /// The round trip between the reporting node and the member.
+    #[prost(uint64, optional, tag = "9")]
+    pub(crate) round_trip_ms: Option<u64>,
+    /// The rate from the reporting node to the member, if it has recently limited a transfer.
+    #[prost(uint64, optional, tag = "10")]
+    pub(crate) bytes_per_second: Option<u64>,
 }
 
 /// A member's current role in Raft. The state has the intended role.
@@ -137,7 +143,7 @@ impl Cluster {
                 voters.iter().filter(answers).count() * 2 > voters.len()
             }
             false => {
-                let lately = Duration::from_millis(SILENT_MS_MAX);
+                let lately = Elastic::stretched(Duration::from_millis(SILENT_MS_MAX));
                 self.pulse.spoke_within(leader, lately) && self.links.is_connected(leader)
             }
         };
@@ -164,12 +170,12 @@ impl Cluster {
                     heard_ms_ago: Some(0),
                     health: own.clone(),
                     clock_us: Some(0),
-                    stalled_ms: None,
                     history: self.history.own_comparison().into(),
-                    fork: None,
+                    ..LiveMember::default()
                 };
             }
             let said = heard.get(&id);
+            let link = self.links.quality(id);
             let progress = progress.get(&id);
             let times = [said.map(|said| said.ms_ago()), progress.and_then(|p| p.heard_ms_ago)];
             LiveMember {
@@ -181,6 +187,8 @@ impl Cluster {
                 stalled_ms: self.polls.stalled_ms(id),
                 history: self.comparison(id).into(),
                 fork: self.history.fork(id),
+                round_trip_ms: link.map(|link| link.round_trip.as_millis() as u64),
+                bytes_per_second: link.and_then(|link| link.bytes_per_second),
             }
         };
         let directory = self.links.directory();

@@ -12,7 +12,7 @@ pub(crate) fn read<M: Message + Default>(what: &str, bytes: &[u8]) -> Result<M> 
 /// A request for the health of one node, or of all members.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Poll {
-    /// Whether the requester tolerates unknown response fields. Older releases do not, and send an empty request.
+    /// Always set, because the previous release leaves fields out of its answer otherwise.
     #[prost(bool, tag = "1")]
     pub(crate) takes_any_field: bool,
     /// The requester's address. Only set while it has no leader to report it to.

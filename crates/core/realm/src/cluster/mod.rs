@@ -17,7 +17,6 @@
 //!   address    this node's advertised address      reach      which members are reachable
 //!   elections  how often the leader has changed lately
 //!   history    compares the members' histories, and recognises a node that was started from an old copy
-//!   dialect    leaves out of a report what an older release would reject
 //!   hints      gossips addresses that are not yet in the state
 //!   search     finds members that do not respond at their advertised address
 //! ```
@@ -27,7 +26,6 @@ mod bulk;
 mod catch_up;
 mod clock;
 mod depart;
-mod dialect;
 mod directory;
 pub(crate) mod divergence;
 mod elections;
@@ -56,6 +54,7 @@ mod search;
 mod semantics;
 mod service;
 mod signing;
+mod slow_links;
 mod snapshots;
 mod ticks;
 
@@ -78,7 +77,6 @@ pub(crate) use prefetch::{APPENDED_MAX, may_stage};
 pub(crate) use quorum::check_votes_without;
 pub(crate) use search::Alternatives;
 pub use semantics::MemberSemantics;
-pub(crate) use semantics::left_behind;
 
 use crate::{
     Elsewhere, Guide, Options, Realm, divergence::Divergence, halt::internal, observe::OBSERVER,
@@ -150,6 +148,8 @@ pub(crate) struct Cluster {
     /// Received and total bytes of the snapshot in transfer.
     pub(crate) received: watch::Sender<Option<(u64, u64)>>,
     leads: AtomicBool,
+    /// Follows [`Self::leads`], for those who wait for a change.
+    leadership: watch::Sender<bool>,
     /// Tracks the checks that a leader must pass before proposing.
     readiness: readiness::LeaderReadiness,
     /// The health of the other members.

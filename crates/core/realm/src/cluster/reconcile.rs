@@ -4,7 +4,7 @@
 //! Steps are idempotent, so a new leader can repeat any of them.
 
 use super::live::SILENT_MS_MAX;
-use crate::{realm::Core, tasks::every};
+use crate::realm::Core;
 use althing_log::{Leadership, Progress};
 use althing_protocol::{Result, v1};
 use std::{
@@ -23,15 +23,14 @@ const VOTER_LAG_MAX: u64 = 1_024;
 /// Runs the reconciliation loop until shutdown.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
-    let mut ticks = every(TICK);
     let mut successor = Successor::new(core.options.handover_after);
     loop {
-        tokio::select! {
-            _ = ticks.tick() => {}
-            told = changed.changed() => if told.is_err() { return },
-        }
         if let Err(error) = step(&core, &mut successor).await {
             tracing::warn!(%error, "updating the members of the log failed");
+        }
+        tokio::select! {
+            () = core.pause(TICK) => {}
+            told = changed.changed() => if told.is_err() { return },
         }
     }
 }
@@ -133,7 +132,15 @@ fn wanted(
     let is_ready = |id: &u64| now.voters.contains(id) || is_near(progress, *id, last);
     let all: BTreeSet<u64> = members.iter().map(|member| member.id).collect();
     let voters = members.iter().filter(|member| member.is_voter()).map(|member| member.id);
-    let voters: BTreeSet<u64> = voters.filter(is_ready).collect();
+    let (mut voters, unready): (BTreeSet<u64>, BTreeSet<u64>) = voters.partition(is_ready);
+    // On the way from one voter to three, two would be frailer than either.
+    if now.voters.len() == 1
+        && voters.len() == 2
+        && !unready.is_empty()
+        && voters.is_superset(&now.voters)
+    {
+        voters.clone_from(&now.voters);
+    }
     let answers = |id: &&u64| **id == me || progress.get(id).is_some_and(is_heard);
     let can_decide =
         |voters: &BTreeSet<u64>| voters.iter().filter(answers).count() * 2 > voters.len();
@@ -146,7 +153,7 @@ fn wanted(
 }
 
 /// Returns whether leader `me` has no address while a member is unresponsive. If that member just joined or moved,
-/// neither can dial the other, and older releases do not relay addresses.
+/// neither can dial the other.
 fn may_shut_out_a_member(
     members: &[v1::Member],
     progress: &BTreeMap<u64, Progress>,
@@ -259,13 +266,22 @@ mod tests {
         let voter = |id| (id, Voter);
         let down = |id| (id, at(far, 9_000));
         let up = |id| (id, at(far, 1));
-        let cases: [Case<'_>; 11] = [
+        let cases: [Case<'_>; 13] = [
             (&[1], &[], &[(1, Voter)], &[], None),
             // A future voter starts as a learner.
             (&[1], &[], &[(1, Voter), (2, Voter)], &[], Some((vec![1], vec![2]))),
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(5, 1))], None),
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(far, 9_000))], None),
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(far, 1))], Some((vec![1, 2], vec![]))),
+            // Two newcomers get their votes together.
+            (&[1], &[2, 3], &[voter(1), voter(2), voter(3)], &[down(2), up(3)], None),
+            (
+                &[1],
+                &[2, 3],
+                &[voter(1), voter(2), voter(3)],
+                &[up(2), up(3)],
+                Some((vec![1, 2, 3], vec![])),
+            ),
             // Member 2 is demoted and member 3 is removed.
             (&[1, 2, 3], &[], &[(1, Voter), (2, Learner)], &[], Some((vec![1], vec![2]))),
             // All future voters are too far behind to take over.

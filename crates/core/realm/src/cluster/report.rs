@@ -1,6 +1,6 @@
 //! Publishes this node's address and labels in the state, so that the others can find it.
 
-use crate::{Realm, realm::Core, tasks::every};
+use crate::{Realm, realm::Core};
 use althing_protocol::{Result, limits::LABELS_MAX, sys, v1};
 use std::{sync::Arc, time::Duration};
 use tokio::time::timeout;
@@ -15,7 +15,10 @@ const RUNTIME_LABELS: [&str; 1] = ["capsules_free"];
 impl Realm {
     /// Sets a label at runtime. Each change appends a log entry. The label is omitted if the node has too many.
     pub fn set_label(&self, name: &str, value: Option<String>) {
-        self.core.cluster.changing.lock().insert(name.to_owned(), value);
+        let former = self.core.cluster.changing.lock().insert(name.to_owned(), value.clone());
+        if former != Some(value) {
+            self.core.cluster.members_changed.send_replace(());
+        }
     }
 
     /// Returns the advertised address, or an empty string if this node cannot be dialled.
@@ -25,6 +28,8 @@ impl Realm {
 
     /// Waits briefly until the state has this node's address and labels. The report needs a leader.
     pub async fn announced(&self) {
+        // `run` may be resting.
+        self.core.cluster.members_changed.send_replace(());
         let mut applied = self.core.progress.watch();
         let is_said = |_: &u64| matches!(pending_report(&self.core), Ok(None));
         // Without a leader, `run` sends the report later.
@@ -36,13 +41,12 @@ impl Realm {
 /// waiting for a leader blocks nothing else.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
-    let mut ticks = every(TICK);
     loop {
         if let Err(error) = report(&core).await {
             tracing::warn!(%error, "reporting this node's address failed");
         }
         tokio::select! {
-            _ = ticks.tick() => {}
+            () = core.pause(TICK) => {}
             told = changed.changed() => if told.is_err() { return },
         }
     }

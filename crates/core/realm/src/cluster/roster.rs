@@ -25,13 +25,14 @@ const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 /// Keeps the directory in sync with the state and the log. Runs until the log ends.
 pub(crate) async fn keep(core: Arc<Core>) {
-    let Ok(mut standing) = core.cluster.log().map(|log| log.watch()) else { return };
+    let Ok(log) = core.cluster.log() else { return };
+    let mut standing = log.watch();
     let mut changed = core.cluster.members_changed.subscribe();
-    let mut ticks = every(TICK);
     let mut is_old = true;
     loop {
         let now = standing.now();
-        core.cluster.leads.store(now.leads, Ordering::Relaxed);
+        note_leadership(&core, now.leads);
+        log.set_heartbeats(now.members.all().len() > 1);
         is_old |= !core.cluster.links.directory().is_of(&now.members.all());
         if std::mem::take(&mut is_old)
             && let Err(error) = look_up_members(&core, now.members.all())
@@ -42,12 +43,18 @@ pub(crate) async fn keep(core: Arc<Core>) {
             tracing::error!(%error, "recording that this node's membership has ended failed");
         }
         tokio::select! {
-            _ = ticks.tick() => {}
+            () = core.pause(TICK) => {}
             told = changed.changed() => is_old = told.is_ok(),
             now = standing.changed() => if now.is_none() { break },
         }
     }
-    core.cluster.leads.store(false, Ordering::Relaxed);
+    note_leadership(&core, false);
+}
+
+fn note_leadership(core: &Core, is_elected: bool) {
+    core.cluster.leads.store(is_elected, Ordering::Relaxed);
+    let leads = core.cluster.leads();
+    core.cluster.leadership.send_if_modified(|known| std::mem::replace(known, leads) != leads);
 }
 
 /// Discovers new members by asking the known ones. Runs until it is aborted.

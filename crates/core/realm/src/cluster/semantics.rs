@@ -7,9 +7,9 @@ use super::{
     health::{self, Health},
     live::SILENT_MS_MAX,
 };
-use crate::{Realm, halt::internal, realm::Core, snapshot::save_before_switch};
+use crate::{Realm, halt::internal, realm::Core, upgrade::save_before_switch};
 use althing_log::Members;
-use althing_protocol::{Error, Result, SEMANTICS_FIRST, released, v1};
+use althing_protocol::{Error, Result, v1};
 use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -67,14 +67,9 @@ impl Realm {
     /// Returns the learners that do not support semantics version `to`.
     ///
     /// # Errors
-    /// `conflict` if a voter or the leader lacks support, or if a learner does and `anyway` is not set.
+    /// `conflict` if a voter lacks support, or if a learner does and `anyway` is not set.
     pub async fn left_behind_by_switch(&self, to: u32, anyway: bool) -> Result<Vec<u64>> {
-        let left_behind = left_behind(&self.semantics_of_members().await?, to, anyway)?;
-        match self.standing()?.leader {
-            // A node demoted to learner may still be the leader.
-            Some(leader) if left_behind.contains(&leader) => Err(old_leader(leader)),
-            _ => Ok(left_behind),
-        }
+        left_behind(&self.semantics_of_members().await?, to, anyway)
     }
 }
 
@@ -98,7 +93,7 @@ impl Core {
     }
 
     /// Returns each member's supported semantics version. Empty on an observer, which cannot query members.
-    pub(crate) async fn semantics_of_members(&self) -> Result<Vec<MemberSemantics>> {
+    async fn semantics_of_members(&self) -> Result<Vec<MemberSemantics>> {
         if self.cluster.observes() {
             return Ok(Vec::new());
         }
@@ -120,7 +115,7 @@ impl Core {
     pub(super) async fn follows_semantics(&self, id: u64) -> Result<bool> {
         let number = self.store.view().semantics().map_err(internal)?;
         let health = health::of(&self.cluster, id, ANSWER_WAIT);
-        Ok(number == SEMANTICS_FIRST || health.await.is_ok_and(|said| said.semantics >= number))
+        Ok(health.await.is_ok_and(|said| said.semantics >= number))
     }
 
     fn votes_of_members(&self) -> Result<BTreeMap<u64, bool>> {
@@ -162,7 +157,7 @@ fn votes(in_state: &[v1::Member], in_log: &Members) -> BTreeMap<u64, bool> {
 ///
 /// # Errors
 /// `conflict` if a voter lacks support, or if a learner does and `anyway` is not set.
-pub(crate) fn left_behind(members: &[MemberSemantics], to: u32, anyway: bool) -> Result<Vec<u64>> {
+fn left_behind(members: &[MemberSemantics], to: u32, anyway: bool) -> Result<Vec<u64>> {
     let unable: Vec<_> = members.iter().filter(|member| !member.can_run(to)).collect();
     let otherwise = if unable.iter().any(|member| member.votes) {
         "if a voter must stay behind, remove its vote first with `althing demote`"
@@ -177,22 +172,6 @@ pub(crate) fn left_behind(members: &[MemberSemantics], to: u32, anyway: bool) ->
          {otherwise}",
         obstacles.join(", ")
     )))
-}
-
-/// Adds a hint if `leader` rejected a switch because its binary lacks the method. The matched error text is frozen by
-/// semantics 1.
-pub(super) fn name_old_leader(leader: u64, error: Error) -> Error {
-    if released::unknown_method(&error) != Some("semantics") {
-        return error;
-    }
-    old_leader(leader)
-}
-
-fn old_leader(leader: u64) -> Error {
-    Error::conflict(format!(
-        "semantics: member {leader} is the leader, and its binary cannot switch; start its node with the new \
-         binary; `althing semantics` shows the binaries of all members"
-    ))
 }
 
 #[cfg(test)]
@@ -235,17 +214,5 @@ mod tests {
         });
         let in_log = Members { voters: [1, 2].into(), is_joint: true, ..Members::default() };
         assert_eq!(votes(&in_state, &in_log), [(1, true), (2, true), (3, true), (4, false)].into());
-    }
-
-    #[test]
-    fn old_leader_hint_is_added_only_to_rejected_switches() {
-        let unknown = |method| {
-            let message = format!("method {method} of sys: does not exist");
-            Error::received(althing_protocol::Kind::NotFound, message, None)
-        };
-        assert!(
-            name_old_leader(2, unknown("semantics")).message.contains("member 2 is the leader")
-        );
-        assert_eq!(name_old_leader(2, unknown("fly")), unknown("fly"));
     }
 }

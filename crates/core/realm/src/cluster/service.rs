@@ -40,9 +40,11 @@ impl Handler for Service {
         }
         match self.standing(from)? {
             PeerRole::Member if kind == kind::HISTORY => Ok(()),
-            // Forked members must not be able to write or delete each other's data.
+            // Members without a common history must not be able to write or delete each other's data.
             PeerRole::Member => {
-                self.0.cluster.history.check_same_side(member(&self.0.cluster, from)?)
+                let member = member(&self.0.cluster, from)?;
+                self.0.cluster.check_release(member)?;
+                self.0.cluster.history.check_same_side(member)
             }
             PeerRole::Stranger if FOR_STRANGERS.contains(&kind) => Ok(()),
             // The key may belong to a member that joined while this node was offline. Only removed members are rejected
@@ -62,6 +64,10 @@ impl Handler for Service {
     /// connection.
     fn is_urgent(&self, kind: Kind) -> bool {
         kind == kind::BLOB
+    }
+
+    fn is_bulk(&self, kind: Kind) -> bool {
+        kind::BULK_KINDS.contains(&kind)
     }
 
     fn call(
@@ -137,15 +143,9 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
             let poll: Poll = read("poll", &body)?;
             let member = member(&core.cluster, &from)?;
             core.cluster.links.hints.told_by(member, &poll.address);
-            let dialect = core.cluster.dialect_of(member, &poll);
-            Ok(core.health().in_dialect(dialect).encode_to_vec().into())
+            Ok(core.health().encode_to_vec().into())
         }
-        kind::LIVE => {
-            let member = member(&core.cluster, &from)?;
-            let dialect = core.cluster.dialect_of(member, &read("poll", &body)?);
-            let live = core.cluster.live_report(Some(core.health()))?;
-            Ok(live.in_dialect(dialect).encode_to_vec().into())
-        }
+        kind::LIVE => Ok(core.cluster.live_report(Some(core.health()))?.encode_to_vec().into()),
         kind::TRANSFER => core.cluster.hand_over_for(&body).await,
         kind::MEMBERS => roster::answer_members(core, &body),
         kind::ADDRESSES => Ok(core.cluster.addresses().encode_to_vec().into()),

@@ -7,7 +7,7 @@
 //! | `state.redb` | replaced; the old one moves to `REALM.before-repair-N` beside the directory |
 //! | `divergence.json` | copied there, and removed last, because it keeps the node from starting |
 //! | `log/` | stays; [`althing_log::fit`] drops the entries that contradict the new state |
-//! | `id`, `blobs/`, `cache/`, `snapshots/` | kept: content-addressed or checksummed |
+//! | `id`, `blobs/`, `cache/`, `snapshots/`, `bases/` | kept: content-addressed or checksummed |
 //!
 //! # Why nothing is lost
 //! A repair preserves the log, which holds the member's Raft obligations: its vote and its acknowledged entries. The

@@ -119,8 +119,7 @@ fn mutated_components_are_rejected_or_run() {
 
 /// A copy with one mutation, chosen by `random`.
 fn mutated(whole: &[u8], random: &[u8]) -> Vec<u8> {
-    let mut random =
-        random.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().unwrap()));
+    let mut random = random.as_chunks().0.iter().copied().map(u64::from_le_bytes);
     let mut below = |most: usize| (random.next().unwrap() % most as u64) as usize;
     let mut mutant = whole.to_vec();
     match below(5) {

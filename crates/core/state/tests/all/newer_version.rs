@@ -22,10 +22,10 @@ fn a_newer_format_is_rejected_with_its_version() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     drop(Store::create(&path, crate::common::GENESIS, Default::default()).unwrap());
-    set_format(&path, 4);
+    set_format(&path, 5);
     let error = Store::open(&path).unwrap_err();
-    assert!(matches!(error, StateError::NewerFormat { found: 4, known: 3 }), "{error}");
-    assert!(error.to_string().contains("format version 4, this program reads up to 3"), "{error}");
+    assert!(matches!(error, StateError::NewerFormat { found: 5, known: 4 }), "{error}");
+    assert!(error.to_string().contains("format version 5, this program reads up to 4"), "{error}");
     set_format(&path, 1);
     Store::open(&path).unwrap();
 }

@@ -2,7 +2,7 @@
 
 use crate::common::{GENESIS, entry, key, memory};
 use althing_state::{Key, Store, View, Writes, encode_semantics, snapshot};
-use redb::{Database, ReadableDatabase, TableDefinition};
+use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 use std::path::Path;
 
 /// Reads the format version directly from the file.

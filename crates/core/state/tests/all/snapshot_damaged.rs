@@ -76,10 +76,10 @@ fn a_flipped_bit_anywhere_is_found() {
 fn a_newer_format_is_rejected_with_its_version() {
     let folder = tempfile::tempdir().unwrap();
     let mut bytes = small();
-    bytes[8] = 4;
+    bytes[8] = 5;
     let error = refused(folder.path(), &bytes);
-    assert!(matches!(error, SnapshotError::NewerFormat { found: 4, known: 3 }));
-    assert!(error.to_string().contains("format version 4, this program reads up to 3"), "{error}");
+    assert!(matches!(error, SnapshotError::NewerFormat { found: 5, known: 4 }));
+    assert!(error.to_string().contains("format version 5, this program reads up to 4"), "{error}");
 }
 
 #[test]

@@ -46,7 +46,7 @@ impl Feature for Discovery {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        self.node.spawn("mDNS", run(self.node.clone()));
+        self.node.spawn("mDNS", &self, |this| run(this.node.clone()));
     }
 }
 
@@ -69,7 +69,7 @@ impl Plan {
 async fn run(node: NodeContext) {
     loop {
         let Some(plan) = Plan::of(&node.realm) else {
-            sleep(POLL_INTERVAL).await;
+            node.realm.pause(POLL_INTERVAL).await;
             continue;
         };
         let search = async { Search::new(&node, &plan)?.run().await };

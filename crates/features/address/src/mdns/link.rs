@@ -112,6 +112,7 @@ mod tests {
                 broadcast: None,
             }),
             index: Some(index.into()),
+            mac_addr: None,
             oper_status,
             is_p2p: false,
         };

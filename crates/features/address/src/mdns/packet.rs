@@ -3,7 +3,8 @@
 use althing_protocol::{PublicKey, RealmId};
 use simple_dns::rdata::{NSEC, RData, SRV, TXT};
 use simple_dns::{
-    CLASS, Name, OPCODE, Packet, PacketFlag, QTYPE, Question, ResourceRecord, SimpleDnsError, TYPE,
+    CLASS, Name, OPCODE, Packet, PacketFlag, ParsingOptions, QTYPE, Question, ResourceRecord,
+    SimpleDnsError, TYPE, WritingOptions,
 };
 use std::{
     io,
@@ -148,7 +149,7 @@ impl Subject {
     pub(super) fn question(&self) -> io::Result<Vec<u8>> {
         let mut packet = Packet::new_query(0);
         packet.questions.push(self.question_for(QTYPE::ANY));
-        packet.build_bytes_vec().map_err(unwritable)
+        write(&packet)
     }
 
     /// Builds a probe. It does not ask for a unicast response, which another user of the port might receive.
@@ -157,7 +158,7 @@ impl Subject {
         packet.questions.push(self.question_for(QTYPE::ANY));
         packet.name_servers.push(self.record(address_data(address)));
         packet.additional_records.push(self.record(self.mark()?));
-        packet.build_bytes_vec().map_err(unwritable)
+        write(&packet)
     }
 
     /// The multicast answer. It replaces any cached address, which may be another member's.
@@ -170,7 +171,7 @@ impl Subject {
         let mut packet = reply(0);
         packet.answers.push(record(address));
         packet.additional_records.extend([self.mark()?, RData::NSEC(kinds)].map(record));
-        packet.build_bytes_vec().map_err(unwritable)
+        write(&packet)
     }
 
     /// The multicast answer for a member that listens for other nodes at `address`.
@@ -179,7 +180,7 @@ impl Subject {
         let service = RData::SRV(SRV { priority: 0, weight: 0, port: address.port(), target });
         let mut packet = reply(0);
         packet.answers.extend([service, address_data(address.ip())].map(|data| self.record(data)));
-        packet.build_bytes_vec().map_err(unwritable)
+        write(&packet)
     }
 
     /// Builds a conventional DNS response for a legacy unicast resolver, such as Android's.
@@ -188,7 +189,7 @@ impl Subject {
         packet.questions.extend(asked.kinds.iter().map(|kind| self.question_for(*kind)));
         packet.answers.extend([address_data(address), self.mark()?].map(|data| self.record(data)));
         packet.answers.retain(|record| asked.kinds.iter().any(|kind| record.match_qtype(*kind)));
-        packet.build_bytes_vec().map_err(unwritable)
+        write(&packet)
     }
 
     fn mark(&self) -> io::Result<RData<'_>> {
@@ -206,7 +207,13 @@ impl Subject {
 }
 
 pub(super) fn parse(bytes: &[u8]) -> Option<Packet<'_>> {
-    Packet::parse(bytes).ok().filter(|packet| packet.opcode() == OPCODE::StandardQuery)
+    let options = ParsingOptions::new().mdns(true).with_derived_budget(bytes.len());
+    let packet = Packet::parse_with(bytes, options);
+    packet.ok().filter(|packet| packet.opcode() == OPCODE::StandardQuery)
+}
+
+fn write(packet: &Packet<'_>) -> io::Result<Vec<u8>> {
+    packet.build_bytes_vec_with(WritingOptions::new().mdns(true)).map_err(unwritable)
 }
 
 fn address_data<'a>(address: IpAddr) -> RData<'a> {
@@ -263,7 +270,7 @@ mod tests {
         query.questions.extend(kinds.iter().map(|kind| own.question_for((*kind).into())));
         let known = own.record(address_data(ADDRESS));
         query.answers.extend(known_ttl.map(|ttl| ResourceRecord { ttl, ..known }));
-        match own.read(&query.build_bytes_vec().unwrap()) {
+        match own.read(&write(&query).unwrap()) {
             Some(Heard::Question(asked)) => asked,
             other => panic!("{other:?}"),
         }
@@ -279,7 +286,7 @@ mod tests {
             (vec![TYPE::A; 100], QUESTIONS_MAX, 1),
         ] {
             let bytes = own.direct_answer(ADDRESS, &asked(&own, &kinds, None)).unwrap();
-            let packet = Packet::parse(&bytes).unwrap();
+            let packet = parse(&bytes).unwrap();
             assert_eq!(
                 (packet.id(), packet.questions.len(), packet.answers.len()),
                 (77, questions, answers)
@@ -331,7 +338,8 @@ mod tests {
             ["home.local", "shop-home.local", "bell-home.local"].map(|it| subject(it, 1));
         let mut query = Packet::new_query(0);
         query.questions.extend(subjects[1..].iter().map(|it| it.question_for(QTYPE::ANY)));
-        let bytes = query.build_bytes_vec_compressed().unwrap();
+        let bytes =
+            query.build_bytes_vec_with(WritingOptions::new().mdns(true).compression(true)).unwrap();
         assert_eq!(subjects.each_ref().map(|it| it.read(&bytes).is_some()), [false, true, true]);
     }
 }

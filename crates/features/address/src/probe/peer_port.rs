@@ -12,10 +12,7 @@ use althing_protocol::{Contact, PublicKey, Result};
 use althing_realm::PeerService;
 use futures::future::{BoxFuture, ok};
 use std::sync::{Arc, Weak};
-use tokio::{
-    sync::watch,
-    time::{sleep, timeout},
-};
+use tokio::{sync::watch, time::timeout};
 
 /// Its messages are those of [`super::TOPIC`].
 const TOPIC: &str = "peer-port";
@@ -54,7 +51,7 @@ impl PeerPort {
             };
             let reachability = failures.note(round);
             self.probed.send_replace(Probed { address, reachability });
-            sleep(Failures::pause(reachability)).await;
+            realm.pause(Failures::pause(reachability)).await;
         }
     }
 
@@ -94,7 +91,7 @@ impl Feature for PeerPort {
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
         if !self.node.realm.observes() {
             self.node.realm.offer_service(TOPIC, Arc::<Self>::downgrade(&self));
-            self.node.spawn("reachability", Arc::clone(&self).run());
+            self.node.spawn("reachability", &self, Self::run);
         }
     }
 

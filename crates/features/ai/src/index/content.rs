@@ -37,7 +37,7 @@ fn decode(path: &str, content_type: &str, bytes: &[u8]) -> Result<String> {
     }
     // The limit may have cut a character of up to four bytes.
     let cut_max = if bytes.len() == INDEX_BYTES_MAX { 3 } else { 0 };
-    let without = |cut: usize| text_of(path, bytes[..bytes.len() - cut].to_vec());
+    let without = |cut: usize| text_of(path, &bytes[..bytes.len() - cut]);
     let text = (1..=cut_max).fold(without(0), |text, cut| text.or_else(|_| without(cut)));
     match text {
         Ok(text) if content_type.starts_with("text/html") => Ok(html_to_text(&text)),

@@ -3,13 +3,13 @@
 use super::{embed, partial_source};
 use crate::{Ai, limits::INDEX_ENTRIES_MAX};
 use althing_capsules::need;
-use althing_context::{Followed, Follower, note_error};
+use althing_context::{Followed, Follower, Wake, note_error};
 use althing_ocr::model::EMBEDDINGS;
 use althing_operations::Context;
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking};
 use althing_vdfs::{Entry, changed_paths};
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 1 << 20 };
@@ -17,16 +17,9 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// Interval between full scans, which retry failed files and pick up policy and grant changes.
 const SCAN_EVERY: Duration = Duration::from_secs(3_600);
 
-pub(crate) async fn run(ai: &Ai) {
-    let context = ai.node.as_caller(Freshness::Local);
-    loop {
-        let has_failed = round(ai, &context).await.inspect_err(note_error).is_err();
-        sleep(if has_failed { PAUSE * 10 } else { PAUSE }).await;
-    }
-}
-
 /// Scans all files once while also tailing the log, so new files do not wait behind the backlog.
-async fn round(ai: &Ai, context: &Context) -> Result<()> {
+pub(crate) async fn round(ai: Arc<Ai>) -> Result<Wake> {
+    let (ai, context) = (&*ai, &ai.node.as_caller(Freshness::Local));
     let realm = &ai.node.realm;
     let begun = Instant::now();
     let (mut position, mut after) = (*realm.applied().borrow(), Some(String::new()));
@@ -57,7 +50,7 @@ async fn round(ai: &Ai, context: &Context) -> Result<()> {
             sleep(PAUSE).await;
         }
     }
-    Ok(())
+    Ok(Wake::Poll(PAUSE))
 }
 
 /// Indexes `entries`, continuing past per-file errors. Fails only if no member can run the model.

@@ -3,7 +3,7 @@
 use super::check_text;
 use crate::{Ai, api, index, papers};
 use althing_capsules::{FolderPath, need};
-use althing_operations::{Context, Operation, Quantifier, RequiredGrant, Requirement, with};
+use althing_operations::{Context, Operation, Paths, Quantifier, RequiredGrant, Requirement, with};
 use althing_protocol::{Error, Result, SYS, limits::within};
 use althing_vdfs::limits::EMBEDDINGS_AT_ONCE_MAX;
 use althing_vdfs::similar::{NewEmbedding, Similar, Vector};
@@ -24,6 +24,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 4] {
             |input: &SearchInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(ai, search),
         )
+        .paths(&["like", "path"])
         .example(json!({"path": "/receipts", "text": "something to eat"})),
         Operation::local_action(
             api::VDFS_INDEX_ENTRIES,
@@ -32,6 +33,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 4] {
             |input: &IndexInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(ai, index::page),
         )
+        .paths(Paths::of(&["path"]).resumed_at("after"))
         .example(json!({"path": "/receipts"})),
         Operation::local_action(
             "action:vdfs.set_embeddings.v1",
@@ -40,6 +42,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 4] {
             |_: &SetInput| Ok(None::<RequiredGrant>),
             with(ai, set),
         )
+        .paths(&["entries.entry"])
         .example(json!({"entries": [{"entry": "/receipts/new.eml", "text": "Rye bread"}]})),
     ]
 }

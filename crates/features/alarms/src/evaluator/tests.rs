@@ -1,21 +1,23 @@
 //! Tests the evaluator with hours of synthetic readings at five-second intervals.
 
 use super::*;
-use crate::data::{End, Firing, Notice, Off};
 use crate::tests::rule;
 use althing_readings::QualityShown;
+use std::collections::BTreeSet;
 
 const SECOND_MS: u64 = 1_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 const INTERVAL_MS: u64 = 5 * SECOND_MS;
 
-/// An evaluator with a minimal fake actor.
+/// An evaluator with its alarm.
 struct Watch {
     evaluator: RuleEvaluator,
-    state: State,
+    alarm: SeriesAlarm,
     now_ms: u64,
-    /// Time in seconds and cause of each sent message.
+    /// Time in seconds and cause of each recorded violation or recovery.
     sent: Vec<(u64, Option<Cause>)>,
+    /// The ids of all firings, including those that the alarm has evicted.
+    firings: BTreeSet<String>,
 }
 
 fn value(value: f64) -> Reading {
@@ -55,9 +57,10 @@ impl Watch {
         let evaluator = RuleEvaluator::default();
         Self {
             evaluator,
-            state: State { rule: Some(rule), ..State::default() },
+            alarm: SeriesAlarm::new(rule),
             now_ms: 0,
             sent: Vec::new(),
+            firings: BTreeSet::new(),
         }
     }
 
@@ -66,50 +69,27 @@ impl Watch {
         for _ in 0..for_ms / INTERVAL_MS {
             reading.time_us = if reading.stale { 0 } else { self.now_ms * 1_000 };
             let now = Now { watched_ms: self.now_ms, log_ms: self.now_ms };
-            if let Some(message) = self.evaluator.evaluate(&self.state, Some(&reading), now) {
-                self.take(message);
+            if let Some(change) = self.evaluator.evaluate(&self.alarm, Some(&reading), now) {
+                self.take(change);
             }
-            self.fire_if_due();
             self.now_ms += INTERVAL_MS;
         }
         self
     }
 
-    fn notice(&self) -> Notice {
-        Notice { id: String::new(), at_ms: self.now_ms, deliveries: Vec::new() }
-    }
-
-    fn take(&mut self, message: Message) {
-        let off = Off { why: End::Superseded, notice: self.notice() };
-        if let Some(last) = self.state.firings.last_mut() {
-            last.off.get_or_insert(off);
+    fn take(&mut self, change: Change) {
+        let second = self.now_ms / SECOND_MS;
+        match &change {
+            Change::Trouble { trouble, .. } => self.sent.push((second, Some(trouble.cause))),
+            Change::Back { .. } => self.sent.push((second, None)),
+            _ => {}
         }
-        self.state.waiting = match message {
-            Message::Trouble { trouble, .. } => Some(trouble),
-            _ => None,
-        };
-        self.sent.push((self.now_ms / SECOND_MS, self.state.waiting.as_ref().map(|it| it.cause)));
-    }
-
-    fn fire_if_due(&mut self) {
-        let is_due = self.state.due_ms().is_some_and(|due_ms| due_ms <= self.now_ms);
-        if let Some(rule) = &self.state.rule
-            && let Some(trouble) = self.state.waiting.take_if(|_| is_due)
-        {
-            let condition = rule.condition.clone();
-            let on = self.notice();
-            self.state.firings.push(Firing {
-                id: String::new(),
-                condition,
-                trouble,
-                on,
-                off: None,
-            });
-        }
+        self.alarm.apply(change);
+        self.firings.extend(self.alarm.on().map(|firing| firing.id.clone()));
     }
 
     fn reason(&self) -> Option<&str> {
-        self.state.on()?.trouble.reason.as_deref()
+        self.alarm.on()?.trouble.reason.as_deref()
     }
 }
 
@@ -131,7 +111,7 @@ fn a_day_of_flapping_floods_neither_history_nor_receiver() {
                 watch.gives(value(-14.9), half_ms).gives(value(-15.1), half_ms);
             }
             let sent = watch.sent.len();
-            let firings = watch.state.firings.len();
+            let firings = watch.firings.len();
             assert!(
                 sent <= 288 && firings <= 24,
                 "{for_ms}, {half_ms}: {sent} messages, {firings} firings"
@@ -145,7 +125,7 @@ fn debouncing_does_not_delay_firing() {
     let mut watch = Watch::new(rule(10 * MINUTE_MS));
     watch.gives(value(0.0), MINUTE_MS).gives(value(-18.0), MINUTE_MS).gives(value(0.0), HOUR_MS);
     assert_eq!(watch.sent, [(0, Some(Cause::Above)), (60, None), (420, Some(Cause::Above))]);
-    assert_eq!(watch.state.firings[0].on.at_ms, 12 * MINUTE_MS);
+    assert_eq!(watch.alarm.firings[0].on.at_ms, 12 * MINUTE_MS);
 }
 
 #[test]

@@ -2,29 +2,21 @@
 
 use super::record::Reports;
 use crate::series::Observation;
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 
 /// The latest reports of the members.
 #[derive(Default)]
 pub(crate) struct ProblemFeed {
     reports: watch::Sender<Reports>,
-    new_subscriber: Notify,
 }
 
 impl ProblemFeed {
     pub(crate) fn subscribe(&self) -> ProblemSubscription {
-        let reports = self.reports.subscribe();
-        self.new_subscriber.notify_one();
-        ProblemSubscription { reports }
+        ProblemSubscription { reports: self.reports.subscribe() }
     }
 
     pub(super) fn has_subscribers(&self) -> bool {
         self.reports.receiver_count() > 0
-    }
-
-    /// Returns when a new subscriber is waiting for its first reports.
-    pub(super) async fn wait_for_subscriber(&self) {
-        self.new_subscriber.notified().await;
     }
 
     pub(super) fn publish(&self, reports: Reports) {

@@ -2,8 +2,9 @@
 //!
 //! The serialized names are version 1 of the stored format.
 
-use crate::data::{Delivery, Fate, Notice, Rule};
 use crate::evaluator::doubled_calm_ms;
+use crate::notice::{self, Delivery, Notice};
+use crate::rule::Rule;
 use crate::series::Now;
 use althing_context::records::Record;
 use althing_context::{ProblemReport, ReportedProblem};
@@ -115,22 +116,13 @@ impl ProblemAlarm {
     }
 
     /// The pending deliveries, oldest first.
-    pub(crate) fn pending(&self) -> impl Iterator<Item = (&Event, &Delivery)> {
-        self.events
-            .iter()
-            .flat_map(|event| event.notice.owed().map(move |delivery| (event, delivery)))
+    pub(crate) fn pending(&self) -> impl Iterator<Item = &Delivery> {
+        self.events.iter().flat_map(|event| event.notice.owed())
     }
 
     /// Records the result of sending the notice `id` to one receiver.
     pub(crate) fn record_attempt(&mut self, id: &str, result: &Delivery) {
-        for event in self.events.iter_mut().filter(|event| event.notice.id == id) {
-            for delivery in &mut event.notice.deliveries {
-                if delivery.to == result.to && delivery.fate == Fate::Owed {
-                    delivery.clone_from(result);
-                    return;
-                }
-            }
-        }
+        notice::record_attempt(self.events.iter_mut().map(|event| &mut event.notice), id, result);
     }
 
     /// Opens and resolves problems from `reports`. Leaves the record unchanged if the set of problems is the same.
@@ -222,15 +214,14 @@ impl ProblemAlarm {
             return;
         };
         let id = format!("{firing}-{}", if end.is_some() { "off" } else { "on" });
-        let pending = |to: &String| Delivery { to: to.clone(), fate: Fate::Owed, reason: None };
-        let notice = Notice { id, at_ms, deliveries: receivers.iter().map(pending).collect() };
+        let notice = Notice::new(id, at_ms, receivers);
         self.events.push(Event { notice, firing, problem, since_ms, end });
         self.drop_old_events();
     }
 
     fn drop_old_events(&mut self) {
         let older = ..self.events.len().saturating_sub(HISTORY_MAX);
-        let is_delivered = |event: &mut Event| event.notice.owed().next().is_none();
+        let is_delivered = |event: &mut Event| !event.notice.is_pending();
         self.events.extract_if(older, is_delivered).for_each(drop);
         if self.events.len() > EVENTS_MAX {
             self.events.remove(0);

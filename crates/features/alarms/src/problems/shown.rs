@@ -1,7 +1,7 @@
 //! Formats problem alarms for API responses and notices.
 
 use super::record::{End, Event, ProblemAlarm};
-use crate::shown::{AlarmDetails, AlarmNotice, AlarmShown, AlarmState};
+use crate::shown::{AlarmDetails, AlarmNotice, AlarmShown, AlarmState, DeliveryShown};
 use crate::words;
 use althing_context::ReportedProblem;
 use serde_json::{Value, json};
@@ -19,7 +19,6 @@ impl ProblemAlarm {
         } else {
             (AlarmState::Quiet, Vec::new())
         };
-        let failing = self.pending().filter(|(_, delivery)| delivery.reason.is_some());
         AlarmShown {
             state,
             trouble: problems.first().map(|first| match problems.len() - 1 {
@@ -27,7 +26,7 @@ impl ProblemAlarm {
                 more => format!("{} (and {more} more)", first.problem.title),
             }),
             since_us: problems.first().map(|first| first.since_ms.saturating_mul(1_000)),
-            failing: failing.map(|(_, delivery)| delivery.into()).collect(),
+            failing: DeliveryShown::failing(self.pending()),
             ..AlarmShown::quiet(&self.rule)
         }
     }

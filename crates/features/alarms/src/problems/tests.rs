@@ -1,7 +1,7 @@
 //! Tests the events generated from problem reports.
 
 use super::record::{Absences, EVENTS_MAX, PROBLEMS_MAX, ProblemAlarm};
-use crate::{data::Rule, series::Now, tests::rule};
+use crate::{rule::Rule, series::Now, tests::rule};
 use althing_context::{ProblemReport, ReportedProblem};
 
 /// A simulated leader that polls once a minute, matching the clearing delay.
@@ -85,7 +85,7 @@ fn a_changed_rule_notifies_only_its_new_receiver() {
     leader.record = ProblemAlarm::with_rule(Some(leader.record), rule);
     assert_eq!([(); 2].map(|()| leader.poll(&["a"])), ["+a", ""]);
     leader.record.remove(0);
-    let owed: Vec<_> = leader.record.pending().map(|(_, owed)| &owed.to).collect();
+    let owed: Vec<_> = leader.record.pending().map(|owed| &owed.to).collect();
     assert_eq!(owed, ["mqtt", "webhook:new", "mqtt", "webhook:new"]);
 }
 

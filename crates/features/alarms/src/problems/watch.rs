@@ -4,39 +4,43 @@ use super::record::{Absences, Reports};
 use crate::Alarms;
 use crate::sender::{NoticeSenders, Outbox};
 use crate::series::Now;
+use althing_context::{Wake, Worker};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, PeerService, Realm};
 use futures::future::{BoxFuture, join_all};
 use prost::bytes::Bytes;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
-/// Peer RPC topic, fixed for compatibility with released nodes. Takes a log index and returns a `ProblemReport`, both
-/// as JSON.
+/// Peer RPC topic. Takes a log index and returns a `ProblemReport`, both as JSON.
 pub(crate) const TOPIC: &str = "needs";
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How often to check whether anybody wants to know the problems.
+const IDLE_INTERVAL: Duration = Duration::from_millis(500);
 /// Time a new leader needs to detect which members are offline.
 const SETTLE_TIME: Duration = Duration::from_secs(4);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(crate) async fn run(alarms: Arc<Alarms>) {
-    let watch = || async {
-        let started = Instant::now();
-        let mut absences = BTreeMap::new();
-        let mut senders = NoticeSenders::default();
-        loop {
-            if let Err(error) = poll(&alarms, &mut senders, &mut absences, started.elapsed()).await
-            {
-                tracing::warn!(%error, "the leader cannot record the problems for an alarm; retrying");
-                althing_context::note_error(&error);
-            }
-            tokio::select! {
-                () = sleep(POLL_INTERVAL) => {}
-                () = alarms.problem_feed.wait_for_subscriber() => {}
-            }
-        }
-    };
-    alarms.node.while_leader(watch).await;
+/// Watches the problems during one term as leader.
+pub(crate) struct Watch {
+    alarms: Arc<Alarms>,
+    started: Instant,
+    absences: BTreeMap<String, Absences>,
+    senders: NoticeSenders,
+}
+
+impl Watch {
+    pub(crate) fn new(alarms: Arc<Alarms>) -> Self {
+        let senders = NoticeSenders::default();
+        Self { alarms, started: Instant::now(), absences: BTreeMap::new(), senders }
+    }
+}
+
+impl Worker for Watch {
+    async fn round(&mut self) -> Result<Wake> {
+        let Self { alarms, started, absences, senders } = self;
+        poll(alarms, senders, absences, started.elapsed()).await
+    }
 }
 
 async fn poll(
@@ -44,16 +48,18 @@ async fn poll(
     senders: &mut NoticeSenders,
     absences: &mut BTreeMap<String, Absences>,
     time_as_leader: Duration,
-) -> Result<()> {
+) -> Result<Wake> {
     // If this poll exits early, it has not confirmed any absences, so their timers restart.
     let mut earlier_absences = std::mem::take(absences);
     // Both reads below fail if the realm has stopped or lacks a majority. That is reported elsewhere.
     let problem_alarms = alarms.problem_alarms.all(Freshness::Local).await.unwrap_or_default();
     if problem_alarms.is_empty() && !alarms.problem_feed.has_subscribers() {
         alarms.problem_feed.publish(Reports::new());
-        return Ok(());
+        return Ok(Wake::Poll(IDLE_INTERVAL));
     }
-    let Ok(mut reports) = collect_reports(&alarms.node.realm).await else { return Ok(()) };
+    let Ok(mut reports) = collect_reports(&alarms.node.realm).await else {
+        return Ok(Wake::After(POLL_INTERVAL));
+    };
     if time_as_leader < SETTLE_TIME {
         for report in reports.values_mut().flatten() {
             // `*` stands for all problems: none may count as resolved yet.
@@ -63,7 +69,7 @@ async fn poll(
     alarms.problem_feed.publish(reports.clone());
 
     let now =
-        Now { watched_ms: time_as_leader.as_millis() as u64, log_ms: alarms.node.log_time_ms()? };
+        Now { watched_ms: time_as_leader.as_millis() as u64, log_ms: alarms.node.log_time_ms() };
     // A write that fails for one alarm must not hold up the others.
     let mut result = Ok(());
     for name in problem_alarms.into_keys() {
@@ -76,11 +82,11 @@ async fn poll(
         absences.insert(name, absent);
     }
     for (name, alarm) in alarms.problem_alarms.all(Freshness::Local).await? {
-        for (_, delivery) in alarm.pending() {
-            senders.start(alarms, &name, &delivery.to, Outbox::Record);
+        for delivery in alarm.pending() {
+            senders.start(alarms, &name, &delivery.to, Outbox::Problems);
         }
     }
-    result
+    result.map(|()| Wake::After(POLL_INTERVAL))
 }
 
 async fn collect_reports(realm: &Arc<Realm>) -> Result<Reports> {

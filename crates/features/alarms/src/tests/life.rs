@@ -1,14 +1,13 @@
 //! Tests the alarm lifecycle, from creation to the final notice.
 
 use super::*;
-use crate::data::{Cause, Delivery, FIRINGS_MAX, Fate, Message, Trouble};
-use crate::evaluator::REASON_CHARS_MAX;
+use crate::series::{record::PREFIX, watch::POLL_INTERVAL};
 
 #[tokio::test]
 async fn an_alarm_waits_then_fires_and_clears_once_across_leader_changes() {
     let mut world = World::new().await;
     let set = world.set(json!({"above": "-15,5", "for_seconds": 2, "mqtt": true})).await.unwrap();
-    assert_eq!(set["rule"], "kitchen/dht22/temperature is above -15.5 °C for 2s");
+    assert_eq!(set["rule"], "kitchen/dht22/temperature is above -15.5 °C or silent for 2s");
     let begun = Instant::now();
     world.measure(-12.25).await;
     until("trouble", async || world.show().await.unwrap()["alarm"]["state"] != "quiet").await;
@@ -41,7 +40,7 @@ async fn an_idle_realm_with_alarms_writes_nothing() {
     let index = *world.realm.applied().borrow();
     world.restart().await;
     // There is no condition to wait for, since nothing should happen. A slow machine just polls less often.
-    tokio::time::sleep(4 * crate::watch::POLL_INTERVAL).await;
+    tokio::time::sleep(4 * POLL_INTERVAL).await;
     assert_eq!(*world.realm.applied().borrow(), index);
 }
 
@@ -76,8 +75,7 @@ async fn changing_or_removing_a_firing_alarm_clears_it() {
     let bodies = world.inbox.of("phone");
     assert_eq!([&bodies[1]["end"], &bodies[3]["end"]], ["changed", "removed"]);
     until("it is gone", async || world.show().await.is_err()).await;
-    world.set(json!({"name": "other", "above": 99})).await.unwrap();
-    assert!(world.actor().await.is_err(), "the actor of a finished alarm stays");
+    assert_eq!(world.node.keys(PREFIX).await, 0);
 }
 
 #[tokio::test]
@@ -105,40 +103,6 @@ async fn silence_fires_the_alarm_and_any_value_clears_it() {
     assert_eq!(world.inbox.of("phone")[0]["cause"], "silent");
     world.measure(1.234_567_8e20).await;
     assert_eq!(world.inbox.events("phone", 2).await, ["on", "off"]);
-}
-
-#[tokio::test]
-async fn the_largest_state_fits_the_limits_of_the_manifest() {
-    let world = World::new().await;
-    world.node.stop(&world.alarms).await;
-    let long = |n: usize| n.to_string().repeat(64);
-    let name = long(9);
-    let reason = Some("€".repeat(REASON_CHARS_MAX));
-    let fields =
-        json!({"name": name, "webhooks": [long(1), long(2), long(3), long(4)], "mqtt": true});
-    world.set(fields).await.unwrap();
-    let actors = &world.alarms.actors;
-    let state = async || {
-        Arc::clone(actors.roster(Freshness::Linearizable).await.unwrap().state(&name).unwrap())
-    };
-    for at_ms in 0..=FIRINGS_MAX as u64 {
-        let trouble =
-            Trouble { cause: Cause::Silent, since_ms: 0, value: None, reason: reason.clone() };
-        let after = state().await.changes;
-        actors.send(&name, &Message::Trouble { trouble, after, at_ms }).await.unwrap();
-        actors.send(&name, &Message::Back { value: 0.1, after: after + 1, at_ms }).await.unwrap();
-    }
-    // Only a receiver's oldest notice is attempted, so only it has a failure reason.
-    let oldest = state().await.firings[0].on.clone();
-    for owed in oldest.deliveries {
-        let delivery = Delivery { to: owed.to, fate: Fate::Owed, reason: reason.clone() };
-        actors.send(&name, &Message::Tried { id: oldest.id.clone(), delivery }).await.unwrap();
-    }
-    let shown = world.call("query:alarm.show.v1", json!({"name": name})).await.unwrap();
-    assert_eq!(
-        (shown["history"].as_array().unwrap().len(), &shown["lost"]),
-        (2 * FIRINGS_MAX, &json!(2))
-    );
 }
 
 #[tokio::test]

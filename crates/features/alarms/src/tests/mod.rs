@@ -1,15 +1,14 @@
-//! Tests alarms with the real actor in a single-node realm, using mock receivers.
+//! Tests alarms in a single-node realm, using mock receivers.
 
 mod life;
+mod migration;
 mod records;
 mod refusals;
 
-use crate::actors::{self, DESCRIPTION};
-use crate::data::{Condition, Rule};
+use crate::rule::{Condition, Rule};
 use crate::{Alarms, Receivers, receivers::credential};
-use althing_operations::text::encode_base64;
-use althing_protocol::{Error, Hash, Result, sys, v1};
-use althing_realm::{Freshness, Options, Realm, now_us};
+use althing_protocol::{Error, Result, sys, v1};
+use althing_realm::{Freshness, Realm, now_us};
 use althing_test_host::{OWNER as FOUNDER, TestHost, TestNode, key, until};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
@@ -20,14 +19,19 @@ use std::{
 };
 
 const SERIES: &str = "kitchen/dht22/temperature";
-const NODE: u8 = 200;
 
 /// Returns a rule that triggers above -15, below -30, or on silence.
 pub(crate) fn rule(for_ms: u64) -> Rule {
     let series = SERIES.into();
     let unit = "°C".into();
-    let condition =
-        Condition { series, unit, above: Some(-15.0), below: Some(-30.0), silent: true };
+    let condition = Condition {
+        series,
+        unit,
+        above: Some(-15.0),
+        below: Some(-30.0),
+        silent: true,
+        is_state: false,
+    };
     let name = "freezer".into();
     let by = "me".into();
     Rule { name, condition, for_ms, calm_ms: 60_000, receivers: vec!["mqtt".into()], by }
@@ -85,27 +89,19 @@ struct World {
 }
 
 impl World {
-    /// Creates a realm with the alarm grant, the alarm program and a normal freezer reading.
+    /// Creates a realm with a normal freezer reading.
     async fn new() -> Self {
-        let world = Self::bare(crate::grants()).await;
-        world.deploy(DESCRIPTION).await;
+        Self::on(TestHost::new(record_grants())).await
+    }
+
+    async fn on(host: TestHost) -> Self {
+        let world = Self::of(host.node().await, Arc::default());
+        world.measure(-18.0).await;
         world
     }
 
-    async fn bare(grants: Vec<v1::Grant>) -> Self {
-        // Compiling the actor takes seconds, so all tests share the result.
-        let adjust = |options: &mut Options| {
-            let compiled = althing_testing::compiled();
-            if options.dir.exists() {
-                std::os::unix::fs::symlink(compiled, options.dir.join("cache")).unwrap();
-            }
-        };
-        let node = TestHost { node_key: NODE, adjust, ..TestHost::new(grants) }.node().await;
-        let realm = Arc::clone(&node.realm);
-        let inbox = Arc::<Inbox>::default();
-        let world = Self { alarms: Self::start(&node, &inbox), node, realm, inbox };
-        world.measure(-18.0).await;
-        world
+    fn of(node: TestNode, inbox: Arc<Inbox>) -> Self {
+        Self { alarms: Self::start(&node, &inbox), realm: Arc::clone(&node.realm), node, inbox }
     }
 
     fn start(node: &TestNode, inbox: &Arc<Inbox>) -> Arc<Alarms> {
@@ -118,19 +114,11 @@ impl World {
         self.alarms = Self::start(&self.node, &self.inbox);
     }
 
-    async fn deploy(&self, description: &str) {
-        let image = althing_testing::component("guests/alarm");
-        let hash = Hash::of(&image).to_string();
-        let blob = json!({"hash": hash, "size": image.len(), "offset": 0, "chunk_base64": encode_base64(&image), "chunk_hash": hash});
-        self.call("action:blob.put.v1", blob).await.unwrap();
-        let manifest = json!({"description": description, "memory_bytes_max": 8 << 20});
-        let stage = json!({"program": "alarm", "image": hash, "manifest": manifest});
-        self.call("action:program.stage.v1", stage).await.unwrap();
-        let activate = json!({"program": "alarm", "image": hash});
-        until("the program runs", async || {
-            self.call("action:program.activate.v1", activate.clone()).await.is_ok()
-        })
-        .await;
+    /// Restarts the whole node.
+    async fn reopen(self) -> Self {
+        let Self { node, realm, alarms, inbox } = self;
+        drop((realm, alarms));
+        Self::of(node.reopen().await, inbox)
     }
 
     async fn call(&self, operation: &str, input: Value) -> Result<Value> {
@@ -174,10 +162,10 @@ impl World {
         })
         .await;
     }
+}
 
-    async fn actor(&self) -> Result<Value> {
-        self.call("query:actor.state.v1", json!({"actor": actors::id("freezer")})).await
-    }
+fn record_grants() -> Vec<v1::Grant> {
+    althing_context::access::grants(&[key(FOUNDER).public()])
 }
 
 fn freezer(fields: Value) -> Value {

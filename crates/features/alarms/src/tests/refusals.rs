@@ -1,11 +1,10 @@
-//! Tests invalid input, missing grants and an unrecognised alarm program.
+//! Tests invalid input, missing grants and limits.
 
 use super::*;
-use crate::actors::{ALARMS_MAX, INSTALL};
-use crate::data::Message;
 use crate::input::SECONDS_MAX;
 use crate::series::UNIT_CHARS_MAX;
-use althing_protocol::{Kind, actor};
+use crate::series::record::{Change, PREFIX, RECORDS_MAX};
+use althing_protocol::Kind;
 
 #[track_caller]
 fn refused(answer: Result<Value>, reason: &str) {
@@ -38,7 +37,7 @@ async fn invalid_input_is_rejected_without_creating_an_alarm() {
         (json!({"series": "kitchen/dht22/temprature"}), "did you mean kitchen/dht22/temperature?"),
         (json!({"needs": true}), "either `needs`, or a series"),
         (json!({"series": ""}), "either `needs`, or a series"),
-        (json!({"above": null}), "has no condition"),
+        (json!({"above": null, "silent": false}), "has no condition"),
         (json!({"above": "cold"}), "above \"cold\": is not a number"),
         (json!({"above": true}), "expected a number as the limit"),
         (json!({"below": 0}), "swap the limits"),
@@ -52,11 +51,11 @@ async fn invalid_input_is_rejected_without_creating_an_alarm() {
     }
     world.write(json!({"value": 1, "unit": "x".repeat(UNIT_CHARS_MAX + 1)})).await;
     refused(world.set(json!({})).await, "its unit is not a single line");
-    assert!(world.actor().await.is_err());
+    assert_eq!(world.node.keys(PREFIX).await, 0);
 }
 
 #[tokio::test]
-async fn setting_requires_read_access_to_the_series_and_only_nodes_message_the_actor() {
+async fn setting_requires_read_access_to_the_series_and_gives_no_access_to_the_record() {
     let world = World::new().await;
     let set = async |fields| world.call_as(2, "action:alarm.set.v1", freezer(fields)).await;
     refused(set(json!({})).await, "sys/alarm at freezer");
@@ -72,69 +71,35 @@ async fn setting_requires_read_access_to_the_series_and_only_nodes_message_the_a
     refused(world.call_as(2, "query:alarm.show.v1", json!({"name": "freezer"})).await, "sys/list");
     world.run(grant(2, "list", "/readings/kitchen")).await;
     set(json!({})).await.unwrap();
-    let id = actors::id("freezer");
-    for instruction in [actor::send(&id, "{}"), actor::request(&id, "{}"), actor::stop(&id)] {
-        let error = world.realm.submit_as(&key(FOUNDER), vec![instruction]).await.unwrap_err();
-        assert_eq!(error.kind, Kind::Denied, "{error}");
-    }
-}
-
-#[tokio::test]
-async fn errors_in_an_older_realm_name_each_setup_command() {
-    let world = World::bare(Vec::new()).await;
-    refused(world.set(json!({})).await, "run: althing grant role:node '*/spawn|");
-    world.run(sys::grant(&crate::grants()[0])).await;
-    refused(
-        world.set(json!({})).await,
-        &format!("the program alarm is not installed; run: {INSTALL}"),
-    );
-    world.deploy(DESCRIPTION).await;
-    world.set(json!({})).await.unwrap();
-}
-
-#[tokio::test]
-async fn unrelated_program_named_alarm_is_never_messaged() {
-    assert!(
-        include_str!("../../../../../packages/guests/alarm/althing.toml").contains(DESCRIPTION)
-    );
-    let world = World::new().await;
-    world.set(json!({})).await.unwrap();
-    world.deploy("Wakes me up").await;
-    let step = world.actor().await.unwrap()["step"].clone();
-    world.measure(0.0).await;
-    refused(world.set(json!({"above": 1})).await, "another program has the name alarm");
-    assert_eq!(world.alarms.list(Freshness::Local).await.unwrap().stalled, 1);
-    tokio::time::sleep(3 * crate::watch::POLL_INTERVAL).await;
-    assert_eq!(world.actor().await.unwrap()["step"], step);
-    world.remove().await.unwrap();
-    assert_eq!(world.alarms.list(Freshness::Linearizable).await.unwrap().stalled, 0);
+    world.run(grant(2, "put|delete", "")).await;
+    let forged = sys::put(format!("{PREFIX}freezer"), "{}");
+    let error = world.realm.submit_as(&key(2), vec![forged]).await.unwrap_err();
+    assert_eq!(error.kind, Kind::Denied, "{error}");
 }
 
 #[tokio::test]
 async fn maximum_number_of_alarms_can_fire_together() {
     let world = World::new().await;
-    let spawn = async |n: usize| {
+    let set = async |n: usize| {
         let rule = Rule { name: n.to_string(), receivers: vec!["webhook:phone".into()], ..rule(0) };
-        world.alarms.actors.spawn(&n.to_string(), &Message::Set { rule, at_ms: 0 }).await.unwrap();
+        world
+            .alarms
+            .series_alarms
+            .apply(&n.to_string(), Change::Set { rule, at_ms: 0 })
+            .await
+            .unwrap();
     };
-    futures::future::join_all((1..ALARMS_MAX).map(spawn)).await;
+    futures::future::join_all((1..RECORDS_MAX).map(set)).await;
     world.set(json!({})).await.unwrap();
     refused(world.set(json!({"name": "more"})).await, "256 alarms, which is the limit");
     world.set(json!({"above": -14})).await.unwrap();
     world.measure(0.0).await;
-    assert_eq!(world.inbox.events("phone", ALARMS_MAX).await.len(), ALARMS_MAX);
+    assert_eq!(world.inbox.events("phone", RECORDS_MAX).await.len(), RECORDS_MAX);
 }
 
 #[tokio::test]
 async fn problem_alarms_require_the_status_grant_a_free_name_and_a_free_slot() {
     let world = World::new().await;
-    let subject = "role:node".into();
-    let program = "sys".into();
-    let method = "get|put|delete".into();
-    let prefix = "/.althing/nodes".into();
-    world
-        .run(sys::grant(&v1::Grant { subject, program, method, prefix, ..v1::Grant::default() }))
-        .await;
     let set = async |name: &str| {
         world.call_as(2, "action:alarm.set.v1", json!({"name": name, "needs": true})).await
     };

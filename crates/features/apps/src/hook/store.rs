@@ -128,7 +128,7 @@ impl Hooks {
             )));
         }
         let secret = BASE32_NOPAD.encode(&rand::random::<[u8; 20]>()).to_lowercase();
-        let (_, created_us) = self.realm.grants()?;
+        let created_us = self.realm.log_time_us();
         let secret_blake3 = hash(name, &secret).to_string();
         let hook =
             Hook { id: id.clone(), label, installation, plain_http, created_us, secret_blake3 };

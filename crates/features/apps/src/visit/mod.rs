@@ -12,6 +12,7 @@ pub(crate) use sign_in::SIGN_IN;
 
 use crate::relay::{Access, absolute_uri, relay};
 use crate::{AppHost, Apps};
+use althing_context::titles::TitleKind;
 use althing_extensions::{Sender, visit_grant};
 use althing_operations::Caller;
 use althing_protocol::{Error, PublicKey, Result};
@@ -26,7 +27,7 @@ use std::sync::Arc;
 /// The node's knowledge of tokens.
 pub trait Tokens: Send + Sync {
     /// The name under which apps know `caller`, or `None` if this node does not accept its token.
-    fn visitor_name(&self, caller: &Caller) -> Option<String>;
+    fn visitor_id(&self, caller: &Caller) -> Option<String>;
 }
 
 /// One request to an app's host.
@@ -58,11 +59,10 @@ impl Apps {
 
 /// Whether `key` may visit `app`. A grant to `any` does not count, since it would let in the guests of shared links.
 pub(crate) fn may_visit(realm: &Realm, key: &PublicKey, app: &str) -> Result<bool> {
-    let (grants, now_us) = realm.grants_for(key)?;
+    let grantee = realm.grantee(key)?;
     let need = visit_grant(app);
-    let mut held = grants.live_grants(key.into(), now_us);
-    let is_invited = held.any(|(_, grant)| grant.subject != "any" && grant.covers(&need));
-    Ok(is_invited && grants.names(key, now_us) && grants.allows(key, &need, now_us))
+    let is_invited = grantee.grants().any(|grant| grant.subject != "any" && grant.covers(&need));
+    Ok(is_invited && grantee.is_named() && grantee.may(&need))
 }
 
 impl Visit {
@@ -79,13 +79,15 @@ impl Visit {
         let Some(session) = self.session(&head.headers).await? else {
             return self.turn_away(&head).await;
         };
-        let name = match self.name_of(&session.visitor) {
-            Ok(name) => name,
+        let id = match self.id_of(&session.visitor) {
+            Ok(id) => id,
             Err(error) => return Ok(self.deny(&head, &error)),
         };
         head.uri = absolute_uri(&origin, head.uri.path(), head.uri.query())?;
         cookies::remove_ours(&mut head.headers);
-        let sender = Sender::Visitor { name, key: session.visitor.caller().key };
+        let key = session.visitor.caller().key;
+        let title = TitleKind::Person.get(&self.apps.node.realm.local_view(), &key.to_string())?;
+        let sender = Sender::Visitor { name: title.unwrap_or_else(|| id.clone()), id, key };
         let extensions = Arc::clone(&self.apps.extensions);
         let app = self.host.app.clone();
         let access = Arc::new(VisitAccess { visit: self, session });
@@ -108,10 +110,10 @@ impl Visit {
         Ok(is_for_app.then(|| Session { cookie: cookie.to_owned(), visitor }))
     }
 
-    /// Checks the visitor's token and grant, and returns their name.
-    fn name_of(&self, visitor: &Visitor) -> Result<String> {
+    /// Checks the visitor's token and grant, and returns their id.
+    fn id_of(&self, visitor: &Visitor) -> Result<String> {
         let caller = visitor.caller();
-        let name = self.tokens.visitor_name(&caller).ok_or_else(|| {
+        let id = self.tokens.visitor_id(&caller).ok_or_else(|| {
             Error::denied(
                 "your token was revoked, has expired, or is only for another machine; ask an owner for a new one",
             )
@@ -119,7 +121,7 @@ impl Visit {
         if !may_visit(&self.apps.node.realm, &caller.key, &visitor.app)? {
             return Err(not_invited(&visitor.app));
         }
-        Ok(name)
+        Ok(id)
     }
 
     /// Answers a request that has no session.
@@ -155,7 +157,7 @@ struct VisitAccess {
 impl Access for VisitAccess {
     fn check(&self) -> Result<()> {
         let visitor = &self.session.visitor;
-        self.visit.name_of(visitor)?;
+        self.visit.id_of(visitor)?;
         self.visit.apps.check_runs(&visitor.app, visitor.installation)
     }
 

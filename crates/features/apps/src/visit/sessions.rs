@@ -25,17 +25,29 @@ const PURPOSE: &str = "app pass v1";
 pub(crate) struct Visitor {
     key: [u8; 32],
     caller: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    device: Option<[u8; 32]>,
     pub(crate) app: String,
     pub(crate) installation: u64,
 }
 
 impl Visitor {
     pub(crate) fn new(caller: &Caller, app: &str, installation: u64) -> Self {
-        Self { key: caller.key.0, caller: caller.name.clone(), app: app.to_owned(), installation }
+        Self {
+            key: caller.key.0,
+            caller: caller.name.clone(),
+            device: caller.device.map(|key| key.0),
+            app: app.to_owned(),
+            installation,
+        }
     }
 
     pub(crate) fn caller(&self) -> Caller {
-        Caller { key: PublicKey(self.key), name: self.caller.clone() }
+        Caller {
+            key: PublicKey(self.key),
+            name: self.caller.clone(),
+            device: self.device.map(PublicKey),
+        }
     }
 
     fn record_name(&self) -> String {
@@ -122,13 +134,13 @@ impl Sessions {
 
     /// Returns the text for the sign-in address.
     pub(crate) async fn issue_ticket(&self, visitor: Visitor, landing: Landing) -> Result<String> {
-        let expires_ms = self.node.log_time_ms()? + TICKET_LIFE_S * 1_000;
+        let expires_ms = self.node.log_time_ms() + TICKET_LIFE_S * 1_000;
         self.issue(Pass { visitor, expires_ms, landing: Some(landing) }).await
     }
 
     /// Starts a session, and returns the text for its cookie.
     pub(crate) async fn issue_cookie(&self, visitor: Visitor) -> Result<String> {
-        let expires_ms = self.node.log_time_ms()? + SESSION_LIFE_S * 1_000;
+        let expires_ms = self.node.log_time_ms() + SESSION_LIFE_S * 1_000;
         self.issue(Pass { visitor, expires_ms, landing: None }).await
     }
 
@@ -161,7 +173,7 @@ impl Sessions {
 
     /// Deletes expired passes, and with them the records of revoked tokens.
     pub(crate) async fn sweep(&self) -> Result<()> {
-        let now_ms = self.node.log_time_ms()?;
+        let now_ms = self.node.log_time_ms();
         let all = self.records.all(Freshness::Local).await?;
         for name in all.keys() {
             self.records.update(name, |passes| passes.prune(now_ms)).await?;
@@ -174,7 +186,7 @@ impl Sessions {
         let sealed = self.capsules.seal_bytes(PURPOSE, &json::encode(&pass)).await?;
         let text = BASE64URL_NOPAD.encode(&sealed);
         let hash = blake3::hash(text.as_bytes());
-        let now_ms = self.node.log_time_ms()?;
+        let now_ms = self.node.log_time_ms();
         let recovery = self.node.read(Freshness::Local, LastRecovery::read).await?.index;
         let mut add = |old: Option<Passes>| {
             let mut passes = old.unwrap_or_default();
@@ -205,7 +217,7 @@ impl Sessions {
             Ok(is_valid.then_some(verified))
         };
         let pass = self.verified.get(view, hash, read).await?;
-        let now_ms = self.node.log_time_ms()?;
+        let now_ms = self.node.log_time_ms();
         Ok(pass.filter(|pass| pass.expires_ms > now_ms))
     }
 }
@@ -241,7 +253,7 @@ mod tests {
     }
 
     fn ann() -> Visitor {
-        Visitor::new(&Caller { key: key(2).public(), name: "token-ann".into() }, "shop", 7)
+        Visitor::new(&Caller::new(key(2).public(), "token-ann"), "shop", 7)
     }
 
     async fn is_session(sessions: &Sessions, text: &str) -> bool {

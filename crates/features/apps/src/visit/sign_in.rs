@@ -75,7 +75,7 @@ impl Visit {
         if visitor.app != app.name || visitor.installation != app.installation {
             return Err(spent());
         }
-        self.name_of(&visitor)?;
+        self.id_of(&visitor)?;
         let headers = &request.headers;
         if landing.state.is_some()
             && landing.state.as_deref() != STATE.get(headers, self.is_encrypted)

@@ -24,7 +24,7 @@ impl DeviceDemanded {
     ) -> Result<Self> {
         let house = House::read(automations, Freshness::Linearizable).await?;
         let Some(device) = house.wiring.devices.get(switch) else { return Ok(Self::default()) };
-        let now_ms = automations.node.log_time_ms()?;
+        let now_ms = automations.node.log_time_ms();
         let own = house.wiring.extensions_of(switch).find(|it| it.extension == extension);
         let flaw = own.map(|it| it.validity).filter(|it| *it != Validity::Valid);
         let overruled = if device.is_safe(wanted) && flaw.is_some() {

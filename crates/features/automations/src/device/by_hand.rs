@@ -1,7 +1,7 @@
 //! Device overrides: manual changes through any interface, and one-shot rules.
 
 use super::decide::veto;
-use super::{Cause, Desired, Device, Hold, Period, Position};
+use super::{Cause, Desired, Device, Hold, Period, Position, Span};
 use crate::automation::Automation;
 use crate::wiring::{House, Switching};
 use crate::{Automations, api::SWITCH_DEMAND, operations::caller_name};
@@ -12,19 +12,26 @@ use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
 
-/// Rejects an unsafe or unknown `position` while a rule holds `switch` in its safe state.
-fn check(
+/// Rejects an unsafe or unknown `position` while a demand for the safe state would win over it.
+pub(super) fn check(
     automations: &Automations,
     house: &House,
     switch: &str,
     position: Option<Position>,
+    span: Span,
 ) -> Result<()> {
     let safe = house.wiring.safe_position(switch);
-    let demands = house.demands(automations, switch, automations.node.log_time_ms()?);
-    let Some(veto) = veto(safe, &demands).filter(|_| position != safe) else { return Ok(()) };
+    let demands = house.demands(automations, switch, automations.node.log_time_ms());
+    let Some(winner) = veto(safe, &demands, span).filter(|_| position != safe) else {
+        return Ok(());
+    };
+    let remedy = match veto(safe, &demands, Span::Limited) {
+        Some(_) => format!("`althing device show {switch}` says why"),
+        None => "only a change by hand for a limited time overrules that".to_owned(),
+    };
     Err(Error::conflict(format!(
-        "device {switch}: {} keeps it {}, which is its safe state; `althing device show {switch}` says why",
-        veto.source, veto.position
+        "device {switch}: {} keeps it {}, which is its safe state; {remedy}",
+        winner.source, winner.position
     )))
 }
 
@@ -36,7 +43,7 @@ pub(super) async fn hold(
     wanted: Desired,
     period: Option<Period>,
 ) -> Result<()> {
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
     let demands = house.demands(automations, switch, now_ms);
     let change = |device: &mut Device| device.begin_hold(wanted.clone(), period, &demands, now_ms);
     automations.devices.update(switch, change).await
@@ -53,7 +60,9 @@ pub(crate) async fn hold_for_rule(
 ) -> Result<()> {
     let Switching { switch, position } = switching;
     let house = House::read(automations, Freshness::Local).await?;
-    check(automations, &house, switch, Some(position))?;
+    let is_press = house.wiring.watches_button(automation);
+    let span = if is_press { Span::Limited } else { Span::Unlimited };
+    check(automations, &house, switch, Some(position), span)?;
     let evidence = &automation.state.memory.evidence;
     let is_doubtful =
         evidence.calls_for_caution() || evidence.awaited(&automation.rule, true).is_some();
@@ -63,11 +72,7 @@ pub(crate) async fn hold_for_rule(
         )));
     }
     let name = automation.rule.name.clone();
-    let cause = if house.wiring.watches_button(automation) {
-        Cause::Button(name)
-    } else {
-        Cause::Moment(name)
-    };
+    let cause = if is_press { Cause::Button(name) } else { Cause::Moment(name) };
     let safe = house.wiring.safe_position(switch);
     let stands = |it: &Hold| {
         if Some(it.position) == safe {
@@ -172,9 +177,9 @@ impl CommandGuard for Automations {
                 return Ok(());
             }
             let house = House::read(self, Freshness::Local).await?;
-            addressees(&house, topic, payload)
-                .into_iter()
-                .try_for_each(|(switch, position)| check(self, &house, switch, position))
+            addressees(&house, topic, payload).into_iter().try_for_each(|(switch, position)| {
+                check(self, &house, switch, position, Span::Limited)
+            })
         })
     }
 
@@ -188,7 +193,8 @@ impl CommandGuard for Automations {
             let house = House::read(self, Freshness::Local).await?;
             for (switch, position) in addressees(&house, topic, payload) {
                 let Some(position) = position else { continue };
-                let wanted = Desired { position, cause: Cause::Person(caller_name(caller)) };
+                let wanted =
+                    Desired { position, cause: Cause::Person(caller_name(self, caller).await?) };
                 hold(self, &house, switch, wanted, None).await?;
             }
             Ok(())

@@ -1,10 +1,11 @@
 //! The leader's device loop: reconciles each device and sends pending commands.
 
 use super::step::{Progress, Report, START_UP_US};
-use super::{Cause, Device, Leftover, Position};
-use crate::Automations;
+use super::wills::Wills;
+use super::{Cause, Device, Hold, Position};
 use crate::sensor::Scene;
 use crate::wiring::{House, series_of};
+use crate::{Automations, acting};
 use althing_mqtt::{Command, MOVING};
 use althing_protocol::{Backoff, Result};
 use althing_readings::Reading;
@@ -29,6 +30,17 @@ pub(crate) struct Controller {
     positions: BTreeMap<String, Position>,
     last_marker: u64,
     marking: Option<Sending>,
+    wills: Wills,
+}
+
+/// What one poll knows about one device.
+struct Turn<'a> {
+    automations: &'a Arc<Automations>,
+    house: &'a House,
+    switch: &'a str,
+    command: &'a Command,
+    report: Report,
+    now_ms: u64,
 }
 
 /// Progress in driving a device to its desired state.
@@ -107,7 +119,10 @@ impl Reports {
 }
 
 impl Controller {
-    pub(crate) fn new() -> Self {
+    /// Takes over `devices` from the previous leader.
+    pub(crate) fn new(devices: &BTreeMap<String, Device>) -> Self {
+        let inherited =
+            devices.iter().filter(|(_, it)| it.has_leases).map(|(name, _)| name.clone());
         // Marker numbers must not collide with those of earlier leaders.
         Self {
             efforts: BTreeMap::new(),
@@ -115,12 +130,16 @@ impl Controller {
             positions: BTreeMap::new(),
             last_marker: now_us(),
             marking: None,
+            wills: Wills::new(inherited.collect()),
         }
     }
 
-    /// Whether to poll early because a command has just started waiting for its marker message.
+    /// Whether to poll early because a command has just started waiting for its will or its marker message.
     pub(crate) fn is_eager(&self) -> bool {
-        self.efforts.values().any(|it| it.awaited_marker.is_some() && it.next_try.elapsed() < RETRY)
+        self.efforts.iter().any(|(switch, it)| {
+            let is_waiting = it.awaited_marker.is_some() || self.wills.is_under_way(switch);
+            is_waiting && it.next_try.elapsed() < RETRY
+        })
     }
 
     pub(crate) async fn poll(
@@ -130,11 +149,16 @@ impl Controller {
         reports: Reports,
         now_ms: u64,
     ) -> Result<()> {
-        let mut known = std::mem::take(&mut self.efforts);
+        let is_controlled = |switch: &str| {
+            reports.by_switch.contains_key(switch) && house.command_of(switch).is_some()
+        };
+        self.efforts.retain(|switch, _| is_controlled(switch));
+        self.positions.retain(|switch, _| is_controlled(switch));
+        self.wills.retain(is_controlled);
+        self.wills.collect();
         self.seen_us = reports.seen_us;
         // A write that fails for one device must not hold up the others.
         let mut result = Ok(());
-        self.positions.retain(|switch, _| reports.by_switch.contains_key(switch));
         for (switch, mut report) in reports.by_switch {
             report.previous =
                 report.position.and_then(|now| self.positions.insert(switch.clone(), now));
@@ -143,45 +167,81 @@ impl Controller {
             else {
                 continue;
             };
-            let mut effort = Reconciliation::towards(old, known.remove(&switch), now_ms);
-            let mut progress =
-                effort.as_mut().map(|effort| effort.progress(&report)).unwrap_or_default();
-            if let Some(Leftover::Running(name)) = &old.leftover {
-                progress.is_abandoned =
-                    house.rules_of(&switch).all(|it| it.rule.name != *name || it.is_paused);
+            let turn = Turn { automations, house, switch: &switch, command, report, now_ms };
+            let decided = self.decide(&turn, old).await;
+            let device = decided.as_ref().ok().and_then(Option::as_ref);
+            self.mind_will(&turn, device.unwrap_or(old)).await;
+            if let Some(new) = device {
+                self.command(&turn, old, new, reports.marker);
             }
-            let mut new = old.clone();
-            new.step(&house.demands(automations, &switch, now_ms), &report, progress, now_ms);
-            new.suspend_stale(house.wiring.extensions_of(&switch));
-            new.forget_lapsed(house.wiring.extensions_of(&switch));
-            let stored = automations.devices.swap(&switch, old, &new).await;
-            if stored != Ok(true) {
-                result = result.and(stored.map(drop));
-                self.efforts.extend(effort.map(|effort| (switch, effort)));
-                continue;
-            }
-            let Some(mut effort) = Reconciliation::towards(&new, effort, now_ms) else { continue };
-            let position = effort.position;
-            if new.confirmed_ms.is_some()
-                || new.returned_us != old.returned_us
-                || new.relapses_ms != old.relapses_ms
-            {
-                effort = Reconciliation {
-                    differs_since: effort.differs_since,
-                    ..Reconciliation::new(position)
-                };
-            }
-            if new.owed(now_ms).is_some()
-                && effort.is_due()
-                && self.may_send(&new, &mut effort, reports.marker)
-            {
-                let sent = send(Arc::clone(automations), switch.clone(), command.clone(), position);
-                effort.sending = Some(Sending::begin(automations, sent));
-            }
-            self.efforts.insert(switch, effort);
+            result = result.and(decided.map(drop));
         }
         self.send_marker(automations);
         result
+    }
+
+    /// Runs one step, and returns the stored result. `None` if somebody has changed the record in the meantime.
+    async fn decide(&mut self, turn: &Turn<'_>, old: &Device) -> Result<Option<Device>> {
+        let Turn { automations, house, switch, ref report, now_ms, .. } = *turn;
+        let mut effort = Reconciliation::towards(old, self.efforts.remove(switch), now_ms);
+        let mut new = old.clone();
+        new.migrate(turn.can_take_out(old), report, now_ms);
+        if self.wills.published.contains(switch) && new.needs_will(report) {
+            new.interrupt(turn.gap_ms(), now_ms);
+            effort = new.position().map(Reconciliation::after_will);
+        }
+        let mut progress =
+            effort.as_mut().map(|effort| effort.progress(report)).unwrap_or_default();
+        progress.is_held_back |= new.needs_will(report) && !self.wills.is_left(switch);
+        progress.is_rule_alive = turn.is_rule_alive(old);
+        self.efforts.extend(effort.map(|effort| (switch.to_owned(), effort)));
+        new.step(&house.demands(automations, switch, now_ms), report, progress, now_ms);
+        new.suspend_stale(house.wiring.extensions_of(switch));
+        new.forget_lapsed(house.wiring.extensions_of(switch));
+        if !automations.devices.swap(switch, old, &new).await? {
+            return Ok(None);
+        }
+        self.wills.published.remove(switch);
+        Ok(Some(new))
+    }
+
+    async fn mind_will(&mut self, turn: &Turn<'_>, device: &Device) {
+        let Turn { automations, switch, command, ref report, .. } = *turn;
+        let is_returning = self.wills.is_left(switch)
+            && device.confirmed_ms.is_none()
+            && device.position().is_some_and(|position| device.is_safe(position));
+        match device.safe.position().filter(|_| is_returning || device.needs_will(report)) {
+            Some(safe) => self.wills.renew(automations, switch, command, safe).await,
+            None => self.wills.revoke(switch),
+        }
+    }
+
+    /// Sends the device its command, if one is due.
+    fn command(&mut self, turn: &Turn<'_>, old: &Device, new: &Device, marker: Option<u64>) {
+        let Turn { automations, switch, command, ref report, now_ms, .. } = *turn;
+        let last = self.efforts.remove(switch);
+        let Some(mut effort) = Reconciliation::towards(new, last, now_ms) else { return };
+        let position = effort.position;
+        if new.confirmed_ms.is_some()
+            || new.returned_us != old.returned_us
+            || new.relapses_ms != old.relapses_ms
+        {
+            effort = Reconciliation {
+                differs_since: effort.differs_since,
+                overtakes_until: effort.overtakes_until.filter(|_| new.confirmed_ms.is_none()),
+                ..Reconciliation::new(position)
+            };
+        }
+        effort.differs_since.take_if(|_| new.is_in_gap());
+        if new.owed(now_ms).is_some()
+            && effort.is_due()
+            && (self.wills.is_left(switch) || !new.needs_will(report))
+            && self.may_send(new, &mut effort, marker)
+        {
+            let sent = send(Arc::clone(automations), switch.to_owned(), command.clone(), position);
+            effort.sending = Some(Sending::begin(automations, sent));
+        }
+        self.efforts.insert(switch.to_owned(), effort);
     }
 
     /// Whether the command may be sent. After a restart or failover, a leak report could still be queued at the broker,
@@ -213,6 +273,33 @@ impl Controller {
     }
 }
 
+impl Turn<'_> {
+    /// Whether any rule or extension, running or not, would take `device` out of its safe state.
+    fn can_take_out(&self, device: &Device) -> bool {
+        let rules = self.house.rules_of(self.switch);
+        let of_rules = rules.flat_map(|it| [true, false].map(|on| it.position_of(self.switch, on)));
+        let of_extensions = device.extensions.values().map(|demand| demand.position);
+        of_rules.chain(of_extensions).flatten().any(|position| device.is_safe(!position))
+    }
+
+    /// Whether the override of `device` comes from a rule that would make it again.
+    fn is_rule_alive(&self, device: &Device) -> bool {
+        let Some(Hold { cause: Cause::Moment(name), position, .. }) = &device.hold else {
+            return false;
+        };
+        self.house.rules.get(name).is_some_and(|it| {
+            it.is_active()
+                && it.position_of(self.switch, true) == Some(*position)
+                && acting::denial(self.automations, it).is_none()
+        })
+    }
+
+    fn gap_ms(&self) -> u64 {
+        let running = self.house.rules_of(self.switch).filter(|it| it.is_active());
+        running.map(|it| it.rule.gap_seconds * 1_000).max().unwrap_or(0)
+    }
+}
+
 impl Reconciliation {
     fn new(position: Position) -> Self {
         let next_try = Instant::now();
@@ -226,6 +313,11 @@ impl Reconciliation {
             awaited_marker: None,
             overtakes_until: None,
         }
+    }
+
+    /// The device's report of the will may still be under way, so its earlier reports confirm nothing.
+    fn after_will(position: Position) -> Self {
+        Self { overtakes_until: Some(Instant::now() + LATE_REPORT), ..Self::new(position) }
     }
 
     /// Reuses `last`, unless the device's desired state has changed.
@@ -268,7 +360,7 @@ impl Reconciliation {
         self.differs_since = differs.then(|| self.differs_since.unwrap_or_else(Instant::now));
         Progress {
             is_sent: self.is_sent && self.overtakes_until.is_none(),
-            is_abandoned: false,
+            is_rule_alive: false,
             is_held_back: self.awaited_marker.is_some() && !self.is_sent,
             differs_ms: self.differs_since.map_or(0, |since| since.elapsed().as_millis() as u64),
         }

@@ -1,6 +1,6 @@
 //! Resolves rule demands and overrides into a device's desired state.
 
-use super::{Cause, Desired, Hold, Position};
+use super::{Cause, Desired, Hold, Position, Span};
 use std::fmt;
 
 /// A requested position for a device.
@@ -56,7 +56,10 @@ impl fmt::Display for Source {
 pub(crate) enum Ground {
     /// An extension's demand has ended, so the device returns to its safe state unless anything else applies.
     Lapsed,
-    /// The rule has no fresh value, so it may not take the device out of its safe state.
+    /// The rule is about to switch or has yet to decide. It keeps the device outside its safe state, but may not take
+    /// it there.
+    Waiting,
+    /// The same, because the rule has no fresh value.
     Unverified,
     /// The rule is off.
     Rest,
@@ -72,14 +75,13 @@ pub(super) fn decide(
     demands: &[Demand],
     hold: Option<&Hold>,
 ) -> Option<Desired> {
-    let veto = veto(safe, demands);
-    if let Some(hold) = hold.filter(|_| veto.is_none()) {
+    if let Some(hold) = hold.filter(|hold| veto(safe, demands, hold.span()).is_none()) {
         return Some(Desired { position: hold.position, cause: hold.cause.clone() });
     }
     let strongest =
         in_force(demands).max_by_key(|it| (Some(it.position) == safe, it.ground, it.since_ms));
     let lapsed = demands.iter().find(|it| it.ground == Ground::Lapsed);
-    let winner = veto.or(strongest).or(lapsed)?;
+    let winner = veto(safe, demands, Span::Unlimited).or(strongest).or(lapsed)?;
     let cause = match winner.source.clone() {
         Source::Automation(name) => Cause::Demand(name),
         Source::Extension(name) if winner.ground == Ground::Lapsed => Cause::Lapse(name),
@@ -89,10 +91,16 @@ pub(super) fn decide(
     Some(Desired { position: winner.position, cause })
 }
 
-/// Returns a safe-state demand that manual changes cannot override. Inactive schedules do not count.
-pub(super) fn veto(safe: Option<Position>, demands: &[Demand]) -> Option<&Demand> {
+/// Returns a demand for the safe state that wins over an override of this `span`.
+///
+/// A schedule that is merely off never wins. A thermostat that is merely off yields only to a person, and for a limited
+/// time. An extension does not say whether it has fired, so one that watches a sensor always wins.
+pub(super) fn veto(safe: Option<Position>, demands: &[Demand], span: Span) -> Option<&Demand> {
+    let wins_at_rest = |it: &Demand| {
+        it.is_measured && (span == Span::Unlimited || matches!(it.source, Source::Extension(_)))
+    };
     let is_veto =
-        |it: &&Demand| Some(it.position) == safe && (it.is_measured || it.ground != Ground::Rest);
+        |it: &&Demand| Some(it.position) == safe && (it.ground != Ground::Rest || wins_at_rest(it));
     in_force(demands).filter(is_veto).max_by_key(|it| it.ground)
 }
 

@@ -8,7 +8,8 @@
 //!                                       reported state ───┘
 //! ```
 //!
-//! `decide` and `step` are pure. `by_hand` handles manual changes, and `shown` and `problems` report status.
+//! Being outside the safe state is a lease: `lease` says what holds it, and `wills` has the broker end it if this node
+//! cannot. `decide` and `step` are pure. `by_hand` handles manual changes, and `shown` and `problems` report status.
 //! `extension` stores the demands of extensions, which count like those of rules for as long as `validity` allows.
 
 pub(crate) mod answer;
@@ -16,14 +17,18 @@ mod by_hand;
 mod control;
 mod decide;
 mod extension;
+mod household;
+mod lease;
 pub(crate) mod operations;
 pub(crate) mod problems;
 mod recovery;
+pub(crate) mod settings;
 pub(crate) mod shown;
 mod step;
 #[cfg(test)]
 mod tests;
 mod validity;
+mod wills;
 mod words;
 
 pub(crate) use by_hand::hold_for_rule;
@@ -40,6 +45,8 @@ use std::{collections::BTreeMap, fmt, ops::Not};
 /// Each device is stored at this prefix followed by `DEVICE/NAME`.
 pub(crate) const PREFIX: &str = "/.althing/nodes/devices/";
 const BY_HAND_SECONDS: u64 = 3_600;
+/// The end of a change by hand that lasts until a person says otherwise.
+const FOR_EVER_MS: u64 = u64::MAX;
 
 /// The state of a switch. An open valve or cover is on, and so is a locked lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -121,6 +128,12 @@ pub(crate) struct Device {
     /// Log index of the last recovery that this record has taken into account, or 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) recovery: u64,
+    /// After the broker may have sent a will: the end of the rules' gap, until which the device stays in its safe state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    resumes_ms: Option<u64>,
+    /// False in a record from before leases, until [`Self::migrate`] has seen it.
+    #[serde(default)]
+    has_leases: bool,
 }
 
 fn is_zero(index: &u64) -> bool {
@@ -160,6 +173,8 @@ impl Device {
             history: History::default(),
             extensions: BTreeMap::new(),
             recovery: 0,
+            resumes_ms: None,
+            has_leases: true,
         }
     }
 }
@@ -190,8 +205,9 @@ enum Cause {
     Outside,
     /// The device itself, which undid a command at once.
     Itself,
-    /// A timed override expired.
-    Timer,
+    /// Whatever kept the device in the other position has ended.
+    #[serde(rename = "timer")]
+    Ended,
     /// The node's cooldown for flapping rules.
     Restlessness,
     /// A recovery or a restore ended the earlier request.
@@ -216,19 +232,40 @@ struct Hold {
     overrules: Option<Position>,
 }
 
+impl Hold {
+    fn is_for_ever(&self) -> bool {
+        self.until_ms == Some(FOR_EVER_MS)
+    }
+
+    fn span(&self) -> Span {
+        let is_limited = self.until_ms.is_some() && !self.is_for_ever();
+        if is_limited && self.cause != Cause::Itself { Span::Limited } else { Span::Unlimited }
+    }
+}
+
+/// Whether an override is a person's change that ends by itself.
+#[derive(Clone, Copy, PartialEq)]
+enum Span {
+    Limited,
+    Unlimited,
+}
+
 /// A user-specified override duration.
 #[derive(Clone, Copy)]
-struct Period {
-    seconds: u64,
-    /// Whether the device was known to be in the other position before.
-    is_change: bool,
+enum Period {
+    Timed {
+        seconds: u64,
+        /// Whether the device was known to be in the other position before.
+        is_change: bool,
+    },
+    ForEver,
 }
 
 /// A state caused by a rule that may never be reverted automatically.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Leftover {
-    /// The named automation took the device out of its safe state and no longer controls it.
+    /// Only in records from before leases: the named automation left the device outside its safe state.
     Running(String),
     /// The device was taken to its safe state, because a sensor could not be relied on.
     Stopped,
@@ -241,6 +278,8 @@ enum Leftover {
 #[serde(rename_all = "snake_case")]
 enum Fault {
     Offline,
+    // Records of 0.1.2 may say that a device was abandoned outside its safe state.
+    #[serde(alias = "abandoned")]
     Unconfirmed,
     /// The command is delayed because sensor messages may be queued at the broker.
     Unheard,
@@ -251,8 +290,6 @@ enum Fault {
     LeftByHand,
     /// The device's rules only have readings of unknown age.
     Unverified,
-    /// The rule that took it out of its safe state is paused or gone.
-    Abandoned,
     /// The fail-safe condition has cleared, but no rule takes the device out of its safe state.
     StillStopped,
     Missed,

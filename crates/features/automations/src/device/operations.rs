@@ -2,9 +2,11 @@
 
 use super::answer::DeviceDemanded;
 use super::extension::{ExtensionDemand, Resting};
+use super::household::Household;
+use super::settings::{DeviceSetInput, Settings};
 use super::shown::{DeviceList, DeviceShown, Facts};
 use super::validity::demand_grant;
-use super::{Cause, Desired, Device, Period, Position, SafeState, by_hand};
+use super::{Cause, Desired, Device, Period, Position, Span, by_hand};
 use crate::history::EventKind;
 use crate::operations::{SEE, caller_name, check_is_member, visibility_filter};
 use crate::rule::SECONDS_MAX;
@@ -13,7 +15,6 @@ use crate::{Automations, acting::MANAGE, api};
 use althing_alarms::series;
 use althing_context::words::quoted;
 use althing_extensions::{Health, SWITCH_DEMAND, extension_of};
-use althing_mqtt::CommandGuard as _;
 use althing_operations::{
     Context, GrantTemplate, Nothing, Operation, Quantifier, RequiredGrant, Requirement, with,
 };
@@ -24,9 +25,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeSet, sync::Arc};
 
-const PUBLISH: &str = "mqtt.publish";
-/// Record count at which devices with a removed input are pruned. Below it, they keep their safe state.
-const RECORDS_MAX: usize = 512;
+pub(super) const PUBLISH: &str = "mqtt.publish";
 /// How long an extension's demand lasts by default.
 const DEMAND_SECONDS: u64 = 900;
 const DEMAND_SECONDS_MAX: u64 = 86_400;
@@ -39,18 +38,6 @@ pub struct DeviceInput {
     pub name: String,
 }
 
-/// The settings of a device.
-#[derive(Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct DeviceSetInput {
-    /// `DEVICE/NAME`.
-    pub name: String,
-    /// The state to enter when any rule demands it, or a rule's sensor is unreliable.
-    pub safe: SafeState,
-    /// How long a manual override lasts, up to 31 days. Default: unchanged, initially one hour.
-    pub by_hand_seconds: Option<u64>,
-}
-
 /// A manual switch request.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -59,8 +46,11 @@ pub struct DeviceSwitchInput {
     pub name: String,
     /// The new state.
     pub state: Position,
-    /// Override duration, up to 31 days. Afterwards the rules take over, or the device switches back if none applies.
+    /// Override duration, up to 31 days. Afterwards the rules take over, or else the safe state.
     pub for_seconds: Option<u64>,
+    /// The change lasts until a person says otherwise or a rule fires, even if the node stops.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub for_ever: bool,
 }
 
 /// An extension's demand on a device. It replaces that extension's previous demand.
@@ -108,7 +98,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
         .example(json!({"name": "heater/power", "state": "off", "for_seconds": 7_200})),
         Operation::local_action(
             api::SWITCH_RELEASE,
-            "Ends a change by hand, so that the rules of a device take over.",
+            "Ends a change by hand, so that the rules of a device take over, or else its safe state.",
             to_switch(),
             |_: &DeviceInput| Ok(RequiredGrant::new(SYS, SEE)),
             with(automations, release),
@@ -143,7 +133,8 @@ async fn present(
     };
     let readings = automations.node.read(Freshness::Local, read).await?;
     let is_visible = &visibility_filter(automations, context)?;
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
+    let household = &Household::read(automations, Freshness::Local).await?;
     let shown = switches.iter().zip(readings).filter_map(|(switch, reading)| {
         Facts {
             house,
@@ -151,6 +142,7 @@ async fn present(
             reading,
             demands: house.demands(automations, switch, now_ms),
             is_visible,
+            household,
         }
         .shown()
     });
@@ -189,7 +181,7 @@ async fn find(
 }
 
 /// Loads the rules and the device, checking that the caller may switch it.
-async fn open(
+pub(super) async fn open(
     automations: &Automations,
     context: &Context,
     name: &str,
@@ -214,61 +206,15 @@ async fn open(
     Ok((house, device))
 }
 
-/// Fails if a voter predates safe states. As leader it would ignore them, while other nodes still displayed them.
-async fn check_voters_are_upgraded(automations: &Automations, name: &str) -> Result<()> {
-    let members = automations.node.realm.semantics_of_members().await?;
-    let older = members
-        .iter()
-        .find(|it| it.votes && it.version.as_deref().is_some_and(ignores_safe_states));
-    older.map_or(Ok(()), |member| {
-        Err(Error::conflict(format!(
-            "device {name}: member {} runs an older release, which ignores safe states while it leads; upgrade it first",
-            member.id
-        )))
-    })
-}
-
-/// Whether `version` predates safe states. Ignores a `+COMMIT` suffix.
-pub(super) fn ignores_safe_states(version: &str) -> bool {
-    matches!(version.split('+').next(), Some("0.1.0" | "0.1.1"))
-}
-
 async fn set(
     automations: Arc<Automations>,
     context: Context,
     input: DeviceSetInput,
 ) -> Result<DeviceShown> {
-    let DeviceSetInput { name, safe, by_hand_seconds } = input;
-    let (house, device) = open(&automations, &context, &name, by_hand_seconds).await?;
-    if device.safe.is_none() {
-        check_voters_are_upgraded(&automations, &name).await?;
-    }
-    for other in house.wiring.devices.keys().filter(|other| **other != name) {
-        if house.wiring.command_of(other) == Some(&device.command) {
-            return Err(Error::conflict(format!(
-                "device {name}: another input has the same commands, and a safe state already; remove one of the two with \
-                 `althing mqtt remove`"
-            )));
-        }
-        if house.wiring.devices.len() >= RECORDS_MAX && house.command_of(other).is_none() {
-            automations.devices.remove(other).await?;
-        }
-    }
-    let now_ms = automations.node.log_time_ms()?;
-    let word = safe.position().map_or("none".to_owned(), |position| position.to_string());
-    let note = format!("Its safe state was set to {word} by {}.", caller_name(&context.caller));
-    let recovery = house.wiring.recovery.index;
-    let mut plan = |old: Option<Device>| {
-        let is_news = old.as_ref().is_none_or(|old| old.safe != safe);
-        let mut device =
-            Device { safe, ..old.unwrap_or_else(|| Device { recovery, ..Device::new(safe) }) };
-        device.by_hand_seconds = by_hand_seconds.unwrap_or(device.by_hand_seconds);
-        if is_news {
-            device.history.add(EventKind::Note, &note, now_ms);
-        }
-        Some(device)
-    };
-    automations.devices.replace(&name, &mut plan).await?;
+    let name = input.name.clone();
+    let settings = Settings::check(&automations, &context, input).await?;
+    automations.devices.replace(&name, &mut |old| Some(settings.applied_to(old))).await?;
+    context.submit_each(settings.grants).await?;
     show(automations, context, DeviceInput { name }).await
 }
 
@@ -277,20 +223,30 @@ async fn switch(
     context: Context,
     input: DeviceSwitchInput,
 ) -> Result<DeviceShown> {
-    let DeviceSwitchInput { name, state: position, for_seconds } = input;
+    let DeviceSwitchInput { name, state: position, for_seconds, for_ever } = input;
     let (house, device) = open(&automations, &context, &name, for_seconds).await?;
+    if for_seconds.is_some() && for_ever {
+        return Err(Error::invalid(format!(
+            "device {name}: give `for_seconds` or `for_ever`, not both"
+        )));
+    }
     if for_seconds.is_some() && device.safe.is_none() {
         return Err(Error::conflict(format!(
             "device {name}: the node does not control it yet, so nothing would end the change; run `althing device safe {name}`"
         )));
     }
     let payload = device.command.payload(position.is_on());
-    automations.admit(&context.caller, &device.command.topic, payload).await?;
+    let span = if for_ever { Span::Unlimited } else { Span::Limited };
+    by_hand::check(&automations, &house, &name, Some(position), span)?;
     // Send before recording the override, so a rejected command cannot take effect later.
     automations.mqtt.send(&device.command.topic, payload, false).await?;
-    let wanted = Desired { position, cause: Cause::Person(caller_name(&context.caller)) };
+    let wanted = Desired {
+        position,
+        cause: Cause::Person(caller_name(&automations, &context.caller).await?),
+    };
     let is_change = device.reported == (!position).to_string();
-    let period = for_seconds.map(|seconds| Period { seconds, is_change });
+    let timed = for_seconds.map(|seconds| Period::Timed { seconds, is_change });
+    let period = timed.or(for_ever.then_some(Period::ForEver));
     let held = by_hand::hold(&automations, &house, &name, wanted, period).await;
     held.map_err(|error| {
         error.at(format!("device {name} was switched, but the end of that was not stored"))
@@ -307,9 +263,12 @@ async fn release(
     if !device.releasable {
         return Ok(device);
     }
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
     let demands = house.demands(&automations, &input.name, now_ms);
-    let note = format!("Handed back to its rules by {}.", caller_name(&context.caller));
+    let note = format!(
+        "Handed back to its rules by {}.",
+        caller_name(&automations, &context.caller).await?
+    );
     let change = |device: &mut Device| {
         device.history.add(EventKind::Note, &note, now_ms);
         device.release(&demands, now_ms);
@@ -342,7 +301,7 @@ async fn demand(
         )));
     }
     let health = health(&automations, extension.to_owned()).await?;
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
     let demand = ExtensionDemand {
         position,
         based_on: basis(based_on, health.readings)?,

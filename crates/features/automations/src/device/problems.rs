@@ -4,7 +4,7 @@ use super::words::{FaultWords, of_fault};
 use crate::wiring::{House, series_of};
 use althing_context::{Problem, titles::TitleKind};
 use althing_protocol::Result;
-use althing_realm::{Realm, View, access::is_private};
+use althing_realm::{Realm, View};
 use std::collections::BTreeSet;
 
 const UNNAMED: FaultWords = FaultWords {
@@ -15,7 +15,7 @@ const UNNAMED: FaultWords = FaultWords {
 
 /// Collects the problems of all devices. Blocking.
 pub(crate) fn all(realm: &Realm, view: &View, house: &House) -> Result<Vec<Problem>> {
-    let (grants, now_us) = realm.grants()?;
+    let privacy = realm.privacy()?;
     let commanded =
         house.rules.values().filter(|it| !it.is_paused).flat_map(|it| it.switches.keys());
     let recorded =
@@ -39,17 +39,15 @@ pub(crate) fn all(realm: &Realm, view: &View, house: &House) -> Result<Vec<Probl
             reason += &format!(" Its extensions: {}.", extensions.join(", "));
         }
         // Redact private devices, since all status readers see the same text.
-        problems.push(
-            if is_private(&grants, &althing_readings::need(&series_of(switch)).path, now_us) {
-                let id = format!("device-private-{}", problems.len());
-                Problem::new(id, format!("A private device {title}"), reason, remedy)
-                    .command("althing device")
-            } else {
-                let title = format!("The device {} {title}", name(view, switch)?);
-                Problem::new(format!("device-{switch}"), title, reason, remedy)
-                    .command(format!("althing device {verb} {switch}"))
-            },
-        );
+        problems.push(if privacy.is_private(&althing_readings::need(&series_of(switch)).path) {
+            let id = format!("device-private-{}", problems.len());
+            Problem::new(id, format!("A private device {title}"), reason, remedy)
+                .command("althing device")
+        } else {
+            let title = format!("The device {} {title}", name(view, switch)?);
+            Problem::new(format!("device-{switch}"), title, reason, remedy)
+                .command(format!("althing device {verb} {switch}"))
+        });
     }
     Ok(problems)
 }

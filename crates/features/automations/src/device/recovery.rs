@@ -4,7 +4,8 @@ use super::{Cause, Desired, Device};
 use crate::history::EventKind;
 
 impl Device {
-    /// Ends the holds and demands from before the recovery at `index`, except those for the safe state.
+    /// Ends the holds and demands from before the recovery at `index`, except those for the safe state. One
+    /// that lasts for ever stays too: it sends no command, and ends if the device is found in its safe state.
     pub(crate) fn recover(&mut self, index: u64, now_ms: u64) {
         if self.recovery >= index {
             return;
@@ -13,7 +14,9 @@ impl Device {
         let note = "The realm was recovered or restored. Of earlier requests, only those for a safe state still count.";
         self.history.add(EventKind::Note, note, now_ms);
         let safe = self.safe.position();
-        self.hold.take_if(|hold| Some(hold.position) != safe);
+        let is_in_place = safe.is_some() && self.confirmed_ms.is_some();
+        self.hold
+            .take_if(|hold| Some(hold.position) != safe && !(hold.is_for_ever() && is_in_place));
         if let Some(hold) = &mut self.hold {
             hold.switches_back = false;
         }
@@ -26,7 +29,7 @@ impl Device {
         // Rules decide anew by themselves.
         let is_outdated =
             |it: &Desired| Some(it.position) != safe && !matches!(it.cause, Cause::Demand(_));
-        if self.desired.as_ref().is_some_and(is_outdated) {
+        if self.hold.is_none() && self.desired.as_ref().is_some_and(is_outdated) {
             self.aim(safe.map(|position| Desired { position, cause: Cause::Recovery }), now_ms);
         }
     }

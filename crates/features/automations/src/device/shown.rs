@@ -1,8 +1,8 @@
 //! API response types for devices.
 
 use super::{
-    Assessed, Cause, Demand, Device, Fault, Ground, Position, SafeState, Source,
-    control::position_of, words,
+    Assessed, Cause, Demand, Device, Fault, Ground, Hold, Position, SafeState, Source,
+    control::position_of, household::Household, words,
 };
 use crate::automation::Automation;
 use crate::shown::AutomationEvent;
@@ -35,7 +35,13 @@ pub struct DeviceShown {
     pub why: String,
     /// When the manual override expires, if any, in milliseconds since the Unix epoch.
     pub by_hand_until_ms: Option<u64>,
-    /// A sentence describing what happens when the override expires.
+    /// Whether the manual override lasts until a person says otherwise.
+    #[serde(default)]
+    pub by_hand_for_ever: bool,
+    /// Whether the role `household` may switch it.
+    #[serde(default)]
+    pub household: bool,
+    /// Says what happens when the override expires, and what ends it earlier.
     pub afterwards: Option<String>,
     /// Whether `action:switch.release.v1` would change anything.
     pub releasable: bool,
@@ -89,6 +95,7 @@ pub(super) struct Facts<'a> {
     pub(super) reading: Option<Reading>,
     pub(super) demands: Vec<Demand>,
     pub(super) is_visible: &'a dyn Fn(&Automation) -> bool,
+    pub(super) household: &'a Household,
 }
 
 impl Facts<'_> {
@@ -108,18 +115,24 @@ impl Facts<'_> {
             it.hold.is_some()
                 || it.rests_until_ms.is_some()
                 || it.is_fighting()
-                || matches!(it.fault, Some(Fault::Missed | Fault::Abandoned | Fault::StillStopped))
+                || matches!(it.fault, Some(Fault::Missed | Fault::StillStopped))
         };
+        let command = self.house.command_of(self.switch)?;
+        let hold = device.and_then(|device| device.hold.as_ref());
         Some(DeviceShown {
             name: self.switch.to_owned(),
             series: series_of(self.switch),
-            command: self.house.command_of(self.switch)?.clone(),
+            command: command.clone(),
             safe: device.map(|device| device.safe),
             by_hand_seconds: device.map(|device| device.by_hand_seconds),
             reported: self.reported(),
             desired: device.and_then(Device::position),
             why: self.why(device, &rules),
-            by_hand_until_ms: device.and_then(|device| device.hold.as_ref()?.until_ms),
+            by_hand_until_ms: hold
+                .filter(|hold| !hold.is_for_ever())
+                .and_then(|hold| hold.until_ms),
+            by_hand_for_ever: hold.is_some_and(Hold::is_for_ever),
+            household: self.household.may_switch(command),
             afterwards: device.and_then(|device| self.afterwards(device)),
             releasable: device.is_some_and(is_releasable),
             problem: problem.map(|it| format!("It {}. {} {}", it.title, it.reason, it.remedy)),
@@ -175,25 +188,49 @@ impl Facts<'_> {
         if self.reading.as_ref().and_then(position_of) == Some(position) {
             return format!("It is {position}, because {reason}.");
         }
+        if device.is_in_gap() {
+            return format!("It will be {position} after its rule's gap, because {reason}.");
+        }
         format!("It should be {position}, because {reason}. It has not confirmed that.")
     }
 
     fn afterwards(&self, device: &Device) -> Option<String> {
         let hold = device.hold.as_ref().filter(|hold| hold.until_ms.is_some())?;
-        let is_unannounced = device.safe.position() == Some(hold.position)
-            && !matches!(hold.cause, Cause::Person(_));
+        let sentences =
+            [self.at_expiry(device, hold), self.early_end(device, hold).map(str::to_owned)];
+        Some(sentences.into_iter().flatten().collect::<Vec<_>>().join(" "))
+    }
+
+    fn at_expiry(&self, device: &Device, hold: &Hold) -> Option<String> {
+        let is_unannounced =
+            device.is_safe(hold.position) && !matches!(hold.cause, Cause::Person(_));
+        let switches_back = hold.switches_back && self.demands.is_empty();
         Some(match hold.overrules {
+            _ if hold.is_for_ever() => return None,
             Some(position) if position != hold.position && is_unannounced => {
                 "Then you are asked to hand it back to its rules.".to_owned()
             }
             Some(position) => {
                 format!("Then its rules take over. At present they want it {position}.")
             }
-            None if hold.switches_back && self.demands.is_empty() => {
+            None if switches_back || device.is_safe(!hold.position) => {
                 format!("Then it is switched {}.", !hold.position)
             }
             None => "Then it stays as it is, until a rule wants otherwise.".to_owned(),
         })
+    }
+
+    fn early_end(&self, device: &Device, hold: &Hold) -> Option<&'static str> {
+        let has_rules = self.house.rules_of(self.switch).any(|it| !it.is_paused)
+            || !device.extensions.is_empty();
+        if !has_rules || device.is_safe(hold.position) {
+            None
+        } else if hold.is_timed {
+            let is_guarded = device.safe.position().is_some();
+            is_guarded.then_some("A rule that fires or a silent sensor ends it earlier.")
+        } else {
+            Some("It ends earlier if its rules change their decision.")
+        }
     }
 
     fn extension(&self, assessed: &Assessed) -> DeviceExtension {
@@ -233,7 +270,7 @@ impl Facts<'_> {
             ),
         };
         let wants = demand
-            .filter(|demand| demand.ground != Ground::Unverified)
+            .filter(|demand| !matches!(demand.ground, Ground::Waiting | Ground::Unverified))
             .map(|demand| demand.position);
         DeviceRule { automation: rule.name.clone(), wants, why }
     }

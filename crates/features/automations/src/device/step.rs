@@ -2,7 +2,8 @@
 
 use super::decide::{contradiction, decide, veto};
 use super::{
-    Cause, Demand, Desired, Device, Fault, Ground, Hold, Leftover, Period, Position, words,
+    Cause, Demand, Desired, Device, FOR_EVER_MS, Fault, Ground, Hold, Leftover, Period, Position,
+    Span, words,
 };
 use crate::history::EventKind;
 
@@ -51,8 +52,8 @@ pub(super) struct Progress {
     pub(super) is_held_back: bool,
     /// How long the desired state has been unconfirmed.
     pub(super) differs_ms: u64,
-    /// Whether the automation that left the device running no longer controls it.
-    pub(super) is_abandoned: bool,
+    /// Whether the override comes from a single moment of a rule that still runs.
+    pub(super) is_rule_alive: bool,
 }
 
 impl Device {
@@ -66,10 +67,12 @@ impl Device {
     ) {
         self.relapses_ms.retain(|ms| now_ms.abs_diff(*ms) < HOUR_MS);
         self.rests_until_ms.take_if(|until_ms| !(now_ms + 1..=now_ms + HOUR_MS).contains(until_ms));
+        self.resumes_ms.take_if(|resumes_ms| now_ms >= *resumes_ms);
         self.take_report(demands, report, progress, now_ms);
+        self.end_orphaned_hold(progress.is_rule_alive);
         self.review_hold(demands, now_ms);
         let before = self.position();
-        let desired = self.choose(demands);
+        let desired = self.choose(demands).or_else(|| self.stray(demands, report));
         self.leftover = self.leftover_after(desired.as_ref(), demands, report);
         self.aim(desired, now_ms);
         let progress = if self.position() == before { progress } else { Progress::default() };
@@ -92,7 +95,7 @@ impl Device {
     pub(super) fn owed(&self, now_ms: u64) -> Option<Position> {
         let is_pausing = self.is_fighting()
             && self.relapses_ms.last().is_some_and(|ms| now_ms < ms + RELAPSE_PAUSE_MS);
-        self.position().filter(|_| self.confirmed_ms.is_none() && !is_pausing)
+        self.position().filter(|_| self.confirmed_ms.is_none() && !is_pausing && !self.is_in_gap())
     }
 
     /// Starts an override for `period`, or for the default duration.
@@ -103,14 +106,34 @@ impl Device {
         demands: &[Demand],
         now_ms: u64,
     ) {
-        let Desired { position, cause } = wanted;
-        let is_by_hand = !matches!(cause, Cause::Moment(_) | Cause::Timer);
-        let until_ms = is_by_hand
-            .then_some(now_ms + period.map_or(self.by_hand_seconds, |it| it.seconds) * 1_000);
-        let is_extension =
-            self.hold.as_ref().is_some_and(|it| it.position == position && it.switches_back);
-        let switches_back =
-            period.is_some_and(|it| it.is_change || is_extension || self.is_safe(!position));
+        let Desired { position, cause } = wanted.clone();
+        let earlier = self.hold.as_ref();
+        let is_repeat = earlier.is_some_and(|it| it.position == position && it.is_for_ever());
+        if is_repeat && period.is_none() {
+            return;
+        }
+        let is_by_hand = !matches!(cause, Cause::Moment(_) | Cause::Ended);
+        let until_ms = match period {
+            Some(Period::Timed { seconds, .. }) => Some(now_ms + seconds * 1_000),
+            Some(Period::ForEver) => Some(FOR_EVER_MS),
+            None => is_by_hand.then_some(now_ms + self.by_hand_seconds * 1_000),
+        };
+        let switches_back = match (period, earlier) {
+            (None | Some(Period::ForEver), _) => false,
+            (_, Some(earlier)) if earlier.position == position && earlier.switches_back => true,
+            (Some(Period::Timed { is_change, .. }), _) if self.safe.position().is_none() => {
+                is_change
+            }
+            // A device leaves its safe state again only if a person has said that it should stay outside.
+            (_, earlier) => {
+                self.is_safe(position)
+                    && earlier.is_some_and(|it| it.position != position && it.is_for_ever())
+            }
+        };
+        if is_by_hand && self.position() == Some(position) {
+            let note = format!("It stays {position}, because {}.", words::reason(&wanted));
+            self.history.add(EventKind::Note, note, now_ms);
+        }
         let overrules = self.of_rules(demands);
         self.hold = Some(Hold {
             position,
@@ -174,9 +197,9 @@ impl Device {
             std::mem::replace(&mut self.returned_us, report.returned_us) != report.returned_us;
         let Some(wanted) = self.position() else {
             // A rule that gets its first value later must not reopen a valve that somebody has just shut.
-            let shut =
-                report.position.filter(|now| self.is_safe(*now) && report.previous == Some(!*now));
-            if let Some(position) = shut.filter(|_| report.may_be_by_hand) {
+            let changed = report.position.filter(|now| report.previous == Some(!*now));
+            let is_guarded = self.safe.position().is_some();
+            if let Some(position) = changed.filter(|_| is_guarded && report.may_be_by_hand) {
                 self.accept(Desired { position, cause: Cause::Outside }, demands, now_ms);
             }
             return;
@@ -187,17 +210,19 @@ impl Device {
             self.confirmed_ms.get_or_insert(now_ms);
         }
         let Some(confirmed_ms) = self.confirmed_ms else { return };
+        let (cause, span) = match now_ms < confirmed_ms + SELF_REVERT_MS {
+            true => (Cause::Itself, Span::Unlimited),
+            false => (Cause::Outside, Span::Limited),
+        };
         if report.position != Some(!wanted) {
             // Resend after a reconnect, as a change may have been missed. Only resend overrides that select the safe
             // state.
             if has_returned && (self.is_safe(wanted) || self.hold.is_none()) {
                 self.confirmed_ms = None;
             }
-        } else if veto(self.safe.position(), demands).is_some() && self.is_safe(wanted) {
+        } else if veto(self.safe.position(), demands, span).is_some() && self.is_safe(wanted) {
             self.correct(wanted, now_ms);
         } else if report.may_be_by_hand {
-            let cause =
-                if now_ms < confirmed_ms + SELF_REVERT_MS { Cause::Itself } else { Cause::Outside };
             self.accept(Desired { position: !wanted, cause }, demands, now_ms);
         } else {
             // A device restart cancels an override, unless it selects the safe state.
@@ -235,8 +260,8 @@ impl Device {
             let was_told = matches!(hold.cause, Cause::Person(_));
             is_expired && (was_told || demands.is_empty())
         } else {
-            let is_vetoed =
-                !self.is_safe(hold.position) && veto(self.safe.position(), demands).is_some();
+            let is_vetoed = !self.is_safe(hold.position)
+                && veto(self.safe.position(), demands, hold.span()).is_some();
             let is_undelivered = !self.is_safe(hold.position)
                 && self.confirmed_ms.is_none()
                 && now_ms > hold.since_ms + DELIVERY_MS;
@@ -254,6 +279,9 @@ impl Device {
             is_expired || is_vetoed || is_undelivered || is_overtaken
         };
         self.hold = (!has_ended).then(|| Hold { overrules: of_rules, ..hold.clone() });
+        if has_ended && is_by_hand && !is_expired {
+            self.history.add(EventKind::Note, "The change by hand ended early.", now_ms);
+        }
         if has_ended {
             self.switch_back(&hold, demands, now_ms);
         }
@@ -265,12 +293,9 @@ impl Device {
             || (self.is_safe(!hold.position) && self.of_rules(demands).is_none());
         let was_followed = self.confirmed_ms.is_some() || self.is_safe(!hold.position);
         if hold.switches_back && is_free && was_followed {
-            self.begin_hold(
-                Desired { position: !hold.position, cause: Cause::Timer },
-                None,
-                demands,
-                now_ms,
-            );
+            let back = Desired { position: !hold.position, cause: Cause::Ended };
+            let period = self.is_safe(hold.position).then_some(Period::ForEver);
+            self.begin_hold(back, period, demands, now_ms);
         }
     }
 
@@ -288,7 +313,9 @@ impl Device {
                 Cause::Extension(name) => Desired { cause: Cause::Lapse(name), ..last },
                 _ => last,
             });
-        decide(safe, demands, self.hold.as_ref()).or(left_safe)
+        decide(safe, demands, self.hold.as_ref())
+            .or(left_safe)
+            .or_else(|| self.end_of_lease(demands))
     }
 
     fn leftover_after(
@@ -301,18 +328,7 @@ impl Device {
             return (self.hold.is_none() && report.position != Some(position))
                 .then_some(Leftover::Missed(position));
         }
-        let safe = self.safe.position()?;
-        let is_running = report.position != Some(safe);
-        if desired.is_none() {
-            return match (&self.desired, &self.leftover) {
-                (Some(Desired { cause: Cause::Demand(name), .. }), _) => {
-                    Some(Leftover::Running(name.clone()))
-                }
-                (_, leftover) => {
-                    leftover.clone().filter(|it| is_running && *it != Leftover::Stopped)
-                }
-            };
-        }
+        let safe = desired.and(self.safe.position())?;
         let is_only_caution =
             self.hold.is_none() && demands.iter().all(|demand| demand.ground == Ground::Caution);
         let stops_now = !demands.is_empty() && report.position == Some(!safe);
@@ -367,8 +383,6 @@ impl Device {
             .is_some_and(|hold| hold.until_ms.is_some_and(|until_ms| now_ms >= until_ms))
         {
             Some(Fault::LeftByHand)
-        } else if progress.is_abandoned && matches!(self.leftover, Some(Leftover::Running(_))) {
-            Some(Fault::Abandoned)
         } else if demands.is_empty() && self.leftover == Some(Leftover::Stopped) {
             Some(Fault::StillStopped)
         } else if matches!(self.leftover, Some(Leftover::Missed(_))) {

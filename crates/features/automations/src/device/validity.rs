@@ -7,8 +7,8 @@ use crate::Automations;
 use althing_context::LastRecovery;
 use althing_extensions::{Health, SWITCH_DEMAND};
 use althing_mqtt::{Deafness, Reception};
-use althing_protocol::{PublicKey, RequiredGrant, Result};
-use althing_realm::{Freshness, Realm, View, access::is_shown, now_us};
+use althing_protocol::{RequiredGrant, Result};
+use althing_realm::{Freshness, Realm, View, now_us};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Whether a demand counts as it was made, or else why not.
@@ -134,7 +134,7 @@ pub(crate) async fn assess(
         return Ok(all);
     }
     let realm = Arc::clone(&automations.node.realm);
-    let now_ms = automations.node.log_time_ms()?;
+    let now_ms = automations.node.log_time_ms();
     let examine = move |view: &View| {
         for demand in &mut all {
             // An unreadable record counts as failing, and must not stop the control of other devices.
@@ -149,12 +149,8 @@ pub(crate) async fn assess(
 
 /// Whether the extension still receives all series that `demand` is based on.
 fn may_read(realm: &Realm, demand: &ExtensionDemand) -> Result<bool> {
-    let key: PublicKey = demand.key.parse()?;
-    let (grants, now_us) = realm.grants()?;
-    Ok(demand
-        .based_on
-        .iter()
-        .all(|series| is_shown(&grants, &key, &althing_readings::need(series), now_us)))
+    let extension = realm.grantee(&demand.key.parse()?)?;
+    Ok(demand.based_on.iter().all(|series| extension.is_shown(&althing_readings::need(series))))
 }
 
 fn has_fresh_values(view: &View, demand: &ExtensionDemand) -> Result<bool> {

@@ -22,7 +22,7 @@ pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
             format!("it was switched {position} at the device, by a toggle, or by another system")
         }
         Cause::Itself => format!("it went back to {position} right after a command"),
-        Cause::Timer => format!("its time to be {} is over", !*position),
+        Cause::Ended => format!("nothing keeps it {} any longer", !*position),
         Cause::Restlessness => "its rules kept switching it".to_owned(),
         Cause::Recovery => "the last request dates from before a recovery or a restore".to_owned(),
         Cause::Split => "the realm split into two histories".to_owned(),
@@ -32,7 +32,7 @@ pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
 /// Tells an extension what overrules its demand. It may not see the names of people or rules.
 pub(super) fn overruling(Desired { position, cause }: &Desired) -> String {
     let winner = match cause {
-        Cause::Person(_) | Cause::Button(_) | Cause::Outside | Cause::Timer => "A change by hand",
+        Cause::Person(_) | Cause::Button(_) | Cause::Outside | Cause::Ended => "A change by hand",
         Cause::Demand(_) | Cause::Moment(_) => "An automation",
         Cause::Extension(_) => "Another extension",
         Cause::Lapse(_) | Cause::Recovery => "The lack of a fresh reading",
@@ -84,7 +84,7 @@ pub(super) fn of_fault(fault: Fault) -> FaultWords {
         ],
         Fault::Unheard => [
             "is waiting for the broker",
-            "It stays in its safe state until the messages of its sensors are known to arrive.",
+            "It stays in its safe state until the broker holds its safe command, and the messages of its sensors are known to arrive.",
             "Check the connection with `althing mqtt`.",
         ],
         Fault::FightsBack => [
@@ -107,11 +107,6 @@ pub(super) fn of_fault(fault: Fault) -> FaultWords {
             "is still switched by hand",
             "Somebody took it to its safe state at the device, and may be working on it. Its rules want it back.",
             "If that is safe, hand it back with `althing device release DEVICE`.",
-        ],
-        Fault::Abandoned => [
-            "was left outside its safe state",
-            "The automation that switched it is paused, changed or removed, so that rule will not switch it back.",
-            "Switch it by hand, or resume the rule. To leave it as it is, run `althing device release DEVICE`.",
         ],
         Fault::StillStopped => [
             "is still in its safe state",

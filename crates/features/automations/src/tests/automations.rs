@@ -237,7 +237,7 @@ async fn rule_change_updates_the_device_or_logs_why_not() {
     world.measure(-9.0).await;
     has(&plug, &["on", "1", "off", "0", "1"]).await;
     let other = world.call(SET, cool(json!({"on": send("a"), "off": send("b")}))).await.unwrap();
-    assert!(other["history"][0]["text"].as_str().unwrap().contains("Switch it off yourself"));
+    assert!(other["history"][0]["text"].as_str().unwrap().contains("switch it off yourself"));
 }
 
 #[tokio::test]

@@ -172,7 +172,7 @@ fn only_a_fresh_value_takes_a_device_out_of_its_safe_state() {
                     .evaluate(&Samples { trigger: vec![sample], condition: Vec::new() }, situation);
                 let demand = wiring
                     .demand(&automation, false, "p/p", 0)
-                    .filter(|it| it.ground != Ground::Unverified);
+                    .filter(|it| !matches!(it.ground, Ground::Waiting | Ground::Unverified));
                 let position = demand.map(|demand| demand.position);
                 assert_eq!(
                     position == Some(Position::On),

@@ -1,6 +1,7 @@
 //! Problems with backups.
 
-use super::{Flaw, SCHEDULE, Scheduled, Status};
+use super::{Flaw, Scheduled, Status};
+use crate::clear::ClearPlace;
 use althing_context::{Problem, Problems, words};
 use std::time::Duration;
 
@@ -8,7 +9,12 @@ const OF_SCHEDULE: &str = "backup-schedule";
 
 /// The problems that `status` shows at the time `now_us`.
 pub fn problems(status: &Status, now_us: u64) -> Problems {
-    let all = [status.flaw.as_ref().map(flawed), of_other_key(status), of_schedule(status, now_us)];
+    let all = [
+        status.flaw.as_ref().map(flawed),
+        of_other_key(status),
+        ClearPlace::problem(&status.clear),
+        of_schedule(status, now_us),
+    ];
     let trouble = status.schedule.as_ref().and_then(|schedule| schedule.trouble.as_ref());
     let pending = Vec::from_iter(trouble.map(|_| OF_SCHEDULE.to_owned()));
     Problems { present: all.into_iter().flatten().collect(), pending }
@@ -52,13 +58,11 @@ fn of_schedule(status: &Status, now_us: u64) -> Option<Problem> {
     let (remedy, command) = match trouble {
         Some(trouble) => {
             reason = format!("{reason} {}", words::said(trouble));
-            ("Once that is fixed, the schedule resumes by itself.".into(), schedule.command.clone())
+            ("Once that is fixed, the schedule resumes by itself.", schedule.command.clone())
         }
         None => (
-            format!(
-                "Start a machine that has a [backup] section. If the realm does not use leases, that machine must \
-                 be the leader. If the schedule is no longer in use, run `althing kv del {SCHEDULE}`."
-            ),
+            "Start the machine that runs the schedule, or give it to another one. If it is no longer in use, run \
+             `althing config unset backup.to`.",
             None,
         ),
     };

@@ -1,13 +1,13 @@
 //! A member's schedule loop: wait until a backup is due, take the lease, back up, and prune.
 
-use super::{Options, Paused, SCHEDULE, Schedule, Scheduled, TimeOfDay, status::commit};
+use super::{Options, SCHEDULE, Schedule, ScheduleSettings, Scheduled, TimeOfDay};
 use crate::{
     Request,
     archive::{Archive, RETRY_TIME},
+    clear,
 };
 use althing_context::Transaction;
-use althing_context::lease::{self, Lease, LeaseTerms};
-use althing_operations::task::spawn_blocking;
+use althing_context::lease::{Lease, LeaseTerms};
 use althing_outbound::stored;
 use althing_protocol::{Backoff, Kind, Result};
 use althing_realm::{Freshness, blocking, now_us};
@@ -24,6 +24,8 @@ const LEASE_TIME_MAX: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum sleep, so that a system suspend or clock change is noticed.
 const WAIT_MAX: Duration = Duration::from_secs(60);
+/// How long a deputy leaves a due backup to the member that the schedule names.
+const DEPUTY_WAIT_MAX: Duration = Duration::from_secs(120);
 /// Exponential backoff after a failure, also capped at the backup interval.
 const RETRY_DELAYS: Backoff = Backoff::new(Duration::from_secs(30), Duration::from_hours(1));
 
@@ -31,26 +33,19 @@ const RETRY_DELAYS: Backoff = Backoff::new(Duration::from_secs(30), Duration::fr
 pub(super) async fn follow(schedule: Arc<Schedule>) {
     while !schedule.backups.node.stopping().is_cancelled() {
         let (options, ended) = schedule.options.lock().clone();
-        match options {
-            Some(options) => run(Member { schedule: &schedule, options }, &ended).await,
-            None => _ = ended.run_until_cancelled(withdraw(&schedule)).await,
+        if let Some(options) = options {
+            run(Member { schedule: &schedule, options }, &ended).await;
         }
         ended.cancelled().await;
     }
 }
 
 async fn run(member: Member<'_>, stopping: &CancellationToken) {
-    let dir = member.schedule.backups.dir.clone();
-    let _ = spawn_blocking(move || Paused::forget(&dir)).await;
     let mut backoff = RETRY_DELAYS;
     while let Some(lease) = stopping.run_until_cancelled(member.wait_for_turn()).await {
         let turn = stopping.run_until_cancelled(member.take_turn().boxed());
         let turn = turn.map(|done| done.unwrap_or(Ok(())));
-        let done = match lease {
-            Some(lease) => lease.hold(turn).await.flatten(),
-            None => turn.await,
-        };
-        let Err(error) = done else {
+        let Err(error) = lease.hold(turn).await.flatten() else {
             backoff.reset();
             continue;
         };
@@ -60,61 +55,45 @@ async fn run(member: Member<'_>, stopping: &CancellationToken) {
     }
 }
 
-/// Deletes the stored schedule if this node was the last to run it. Another member may recreate it.
-async fn withdraw(schedule: &Schedule) {
-    *schedule.unwritten.lock() = None;
-    let backups = &schedule.backups;
-    let delete = || async {
-        let status = schedule.status(Freshness::Linearizable).await?;
-        let is_own = status.schedule.is_some_and(|state| state.member == backups.node.realm.me());
-        if is_own { commit(backups, Transaction::default().delete(SCHEDULE)).await } else { Ok(()) }
-    };
-    while delete().await.is_err_and(|error| error.kind == Kind::Unavailable) {
-        sleep(POLL_INTERVAL).await;
-    }
-}
-
 struct Member<'a> {
     schedule: &'a Schedule,
     options: Options,
 }
 
 impl Member<'_> {
-    /// Returns when a backup is due and this node may take it. In a realm without leases, only the leader may.
-    async fn wait_for_turn(&self) -> Option<Arc<Lease>> {
+    /// Returns when a backup is due and this node holds the lease for it.
+    async fn wait_for_turn(&self) -> Arc<Lease> {
         let backups = &self.schedule.backups;
         let interval = self.options.interval;
+        let mut has_yielded = false;
         loop {
             let wait = match self.time_left(Freshness::Local).await {
-                Ok(Duration::ZERO) if self.has_leases().await => {
+                Ok(Duration::ZERO) if self.options.is_deputy && !has_yielded => {
+                    has_yielded = true;
+                    DEPUTY_WAIT_MAX.min(interval / 2)
+                }
+                Ok(Duration::ZERO) => {
                     let ttl = interval.clamp(LEASE_TIME_MIN, LEASE_TIME_MAX);
                     let terms = LeaseTerms { name: LEASE.into(), note: "takes a backup", ttl };
                     match backups.node.take_lease(&terms).await {
-                        Ok(lease) => return Some(lease),
+                        Ok(lease) => return lease,
                         Err(_) => POLL_INTERVAL,
                     }
                 }
-                Ok(Duration::ZERO) if backups.node.realm.leads() => return None,
-                Ok(Duration::ZERO) | Err(_) => POLL_INTERVAL,
-                Ok(left) => left.min(WAIT_MAX),
+                Ok(left) => {
+                    has_yielded = false;
+                    left.min(WAIT_MAX)
+                }
+                Err(_) => POLL_INTERVAL,
             };
             sleep(wait).await;
         }
     }
 
-    async fn has_leases(&self) -> bool {
-        let backups = &self.schedule.backups;
-        let number = backups.node.read(Freshness::Local, |view| Ok(view.semantics().ok()));
-        number.await.is_ok_and(|number| number > Some(althing_protocol::SEMANTICS_FIRST))
-            && lease::missing_grant(&backups.node, LEASE).is_none()
-    }
-
-    /// Returns the schedule's state. Creates and stores a new one if the realm has none, or this node's settings have
-    /// changed.
+    /// Returns the schedule's state. Creates and stores a new one if the realm has none, or the settings have changed.
     async fn state(&self, read: Freshness) -> Result<Scheduled> {
         let is_valid = |state: &Scheduled| {
-            state.member != self.schedule.backups.node.realm.me()
-                || *state == self.as_own(state.clone())
+            *state == Scheduled { member: state.member, ..self.as_own(state.clone()) }
         };
         // The local state may be stale, and must not overwrite another member's update.
         for read in [read, Freshness::Linearizable] {
@@ -141,7 +120,8 @@ impl Member<'_> {
         let state = self.state(read).await?;
         let key = self.schedule.status(read).await?.recovery_key;
         let last_us = state.last_us.filter(|_| key.is_none() || key == state.recipient);
-        Ok(time_left(last_us, self.options.interval, self.options.at, now_us()))
+        let last_us = last_us.filter(|us| *us >= self.options.requested_us.min(now_us()));
+        Ok(time_left(last_us, self.options.interval, self.options.at.as_ref(), now_us()))
     }
 
     async fn take_turn(&self) -> Result<()> {
@@ -163,19 +143,14 @@ impl Member<'_> {
     }
 
     async fn back_up(&self, state: &mut Scheduled) -> Result<()> {
-        let Options { place, capsules, retention, interval, .. } = self.options.clone();
+        let Options { place, capsules, unencrypted, retention, interval, .. } =
+            self.options.clone();
         // Retries end before the backup is overdue, so that the problem report can include the error.
         let retry_time = RETRY_TIME.min(interval);
         let archive =
             Archive::open(&place)?.retrying(retry_time, self.schedule.backups.node.stopping());
-        let request = Request { place, capsules, secrets: false, scheduled: true, retry_time };
-        // Verify first, so this backup rewrites any corrupt data. The backup itself reports an unreachable destination.
-        let checked = archive.clone();
-        if let Err(error) = blocking(move || checked.check_part()).await
-            && error.kind == Kind::Invalid
-        {
-            tracing::warn!(%error, "the scheduled check found damage; taking a new backup");
-        }
+        let request =
+            Request { place, capsules, secrets: false, unencrypted, scheduled: true, retry_time };
         let taken = self.schedule.backups.take(request).await?;
         taken.warnings.iter().for_each(|warning| tracing::warn!("scheduled backup: {warning}"));
         state.last_us = Some(taken.backup.header.time_us);
@@ -184,6 +159,7 @@ impl Member<'_> {
             self.schedule.backups.send_heartbeat(&self.options.place, &taken.backup).await;
         let pruned = blocking(move || archive.retain(&retention)).await;
         let deleted = pruned.map_err(|error| error.at("old backups cannot be deleted"))?;
+        clear::note(&self.schedule.backups, &self.options.place).await?;
         let id = &taken.backup.id;
         let deleted = deleted.len();
         tracing::info!(id, deleted, "took a scheduled backup");
@@ -194,7 +170,7 @@ impl Member<'_> {
         let backups = &self.schedule.backups;
         let change =
             stored::encode(&state).map(|value| Transaction::default().put(SCHEDULE, value));
-        let written = async { commit(backups, change?).await }.await;
+        let written = async { backups.node.commit(change?).await }.await;
         if let Err(error) = &written {
             tracing::warn!(%error, "only this node knows the state of the backup schedule");
         }
@@ -202,11 +178,19 @@ impl Member<'_> {
     }
 }
 
+/// When the next backup is due, in microseconds since the Unix epoch. `None` if that is now.
+pub(super) fn next_us(settings: &ScheduleSettings, last_us: Option<u64>) -> Option<u64> {
+    let (interval, at) = settings.times().ok()?;
+    let now_us = now_us();
+    let left = time_left(last_us, interval, at.as_ref(), now_us);
+    (!left.is_zero()).then(|| now_us + left.as_micros() as u64)
+}
+
 /// The time until the next backup. If the last one is far in the future, a clock was wrong, and a backup is due.
 fn time_left(
     last_us: Option<u64>,
     interval: Duration,
-    at: Option<TimeOfDay>,
+    at: Option<&TimeOfDay>,
     now_us: u64,
 ) -> Duration {
     let Some(last_us) = last_us else { return Duration::ZERO };
@@ -238,7 +222,8 @@ mod tests {
         let day = Duration::from_hours(24);
         let us = |hours: u64| hours * 3_600_000_000;
         let at = TimeOfDay::parse("03:00", "UTC", day).ok();
-        let hours_left = |last, now| time_left(Some(us(last)), day, at, us(now)).as_secs() / 3_600;
+        let hours_left =
+            |last, now| time_left(Some(us(last)), day, at.as_ref(), us(now)).as_secs() / 3_600;
         assert_eq!([hours_left(3, 4), hours_left(3, 84), hours_left(84, 84)], [23, 0, 15]);
     }
 }

@@ -1,15 +1,17 @@
 //! Backup status: last success, outstanding defect and schedule state. Stored in `sys`, so all nodes agree.
 
+use super::{ScheduleSettings, Stored};
 use crate::{
     Backups,
     archive::{Backup, Place},
+    clear::ClearPlace,
     recovery,
     take::Site,
 };
-use althing_context::Failure;
 use althing_context::Transaction;
+use althing_operations::edit::revision;
 use althing_outbound::stored;
-use althing_protocol::{Error, Result, v1};
+use althing_protocol::{Result, v1};
 use althing_realm::{Freshness, View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -30,7 +32,13 @@ pub struct Status {
     /// The last good backup, manual or scheduled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last: Option<LastBackup>,
-    /// The schedule, if a member has one.
+    /// The settings of the schedule, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub settings: Option<ScheduleShown>,
+    /// The places that hold unencrypted backups.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub clear: Vec<ClearPlace>,
+    /// The state of the schedule, once a member runs it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule: Option<Scheduled>,
     /// Present if the newest backup cannot be restored in full.
@@ -39,6 +47,21 @@ pub struct Status {
     /// The realm's public recovery key, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery_key: Option<String>,
+}
+
+/// The settings of the schedule, as this node sees them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ScheduleShown {
+    /// The settings.
+    #[serde(flatten)]
+    pub settings: ScheduleSettings,
+    /// Identifies them for action:backup.schedule.v1.
+    pub revision: String,
+    /// When the next backup is due, in microseconds since the Unix epoch. Absent if that is now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_us: Option<u64>,
+    /// Whether this node can write to the place, so that action:backup.take.v1 needs no other.
+    pub is_reached_here: bool,
 }
 
 /// A backup with gaps or damage, or one that ran out of space or is in an unsafe place. The next good backup clears the flaw.
@@ -76,10 +99,10 @@ pub struct LastBackup {
     pub is_encrypted: bool,
     /// Whether this was a scheduled backup.
     pub is_scheduled: bool,
-    /// Whether it shares a disk with that member's data, and would be lost with it. Omitted by older nodes.
+    /// Whether it shares a disk with that member's data, and would be lost with it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_on_data_disk: bool,
-    /// The public recovery key that the backup is encrypted to. Omitted by older nodes.
+    /// The public recovery key that the backup is encrypted to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipient: Option<String>,
 }
@@ -120,8 +143,16 @@ impl Status {
     }
 
     /// The status without the recovery key. Blocks.
-    pub(super) fn noted(view: &View) -> Result<Self> {
+    pub(crate) fn noted(view: &View) -> Result<Self> {
+        let shown = |Stored { settings, .. }| ScheduleShown {
+            revision: revision(&settings),
+            settings,
+            next_us: None,
+            is_reached_here: false,
+        };
         Ok(Self {
+            settings: Stored::read(view)?.0.map(shown),
+            clear: ClearPlace::all(view)?,
             last: read(view, LAST)?,
             schedule: read(view, SCHEDULE)?,
             flaw: read(view, FLAW)?,
@@ -165,7 +196,7 @@ pub(crate) async fn record(
     let misplaced = site.fault().map(|fault| flaw(String::new(), fault));
     if let Some(flaw) = incomplete.or(misplaced) {
         let change = Transaction::default().put(FLAW, stored::encode(&flaw)?);
-        return if replaces { commit(backups, change).await } else { Ok(()) };
+        return if replaces { backups.node.commit(change).await } else { Ok(()) };
     }
     let last = LastBackup {
         id: backup.id.clone(),
@@ -181,20 +212,5 @@ pub(crate) async fn record(
         recipient: backup.recipient.clone(),
     };
     let change = Transaction::default().put(LAST, stored::encode(&last)?);
-    commit(backups, if replaces { change.delete(FLAW) } else { change }).await
-}
-
-pub(super) async fn commit(backups: &Backups, change: Transaction) -> Result<()> {
-    check_grants(backups)?;
-    backups.node.commit(change).await
-}
-
-pub(super) fn check_grants(backups: &Backups) -> Result<(), Failure> {
-    let commands =
-        althing_context::access::missing_grants(&backups.node.realm, &backups.node.key.public());
-    if commands.is_empty() {
-        return Ok(());
-    }
-    let error = Error::denied("the nodes are not allowed to record backups in the realm");
-    Err(Failure::fixed_by(error, commands.join(" && ")))
+    backups.node.commit(if replaces { change.delete(FLAW) } else { change }).await
 }

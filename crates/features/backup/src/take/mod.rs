@@ -7,7 +7,7 @@ pub(crate) use site::Site;
 
 use crate::{
     archive::{Archive, Backup, Content, Header, Place, Plan, Writer},
-    files, recovery, schedule,
+    clear, files, recovery, schedule,
     streams::Stream,
 };
 use althing_capsules::Capsules;
@@ -56,6 +56,8 @@ pub struct Request {
     pub capsules: bool,
     /// Whether to include the node's and callers' secret keys.
     pub secrets: bool,
+    /// Whether the owner accepts a backup in the clear, if the realm has no recovery key.
+    pub unencrypted: bool,
     /// Whether this is a scheduled backup, which retention may delete.
     pub scheduled: bool,
     /// How long to retry a bucket request.
@@ -139,6 +141,9 @@ impl Backups {
                     .into(),
             );
         }
+        if is_fresh && let Err(error) = clear::note(self, &place).await {
+            warnings.push(format!("{place}: may hold unencrypted backups: {}", error.message));
+        }
         let site = self.site(&place).await?;
         warnings.extend(site.fault().map(|fault| format!("{place}: {fault}")));
         if site == Site::SameDisk {
@@ -167,6 +172,13 @@ impl Backups {
         let capsules = &self.capsules;
         let archive =
             Archive::open(&work.request.place)?.retrying(work.request.retry_time, &work.stop);
+        // Damage that the check finds is stored anew. The backup itself reports an unreachable destination.
+        if !matches!(work.request.place, Place::File(_))
+            && let Err(error) = archive.check_part()
+            && error.kind == Kind::Invalid
+        {
+            tracing::warn!(%error, "the last backup is damaged, so the new one does not build on those parts");
+        }
         let moment = realm.moment(work.runtime.clone());
         let mut writer = archive.write(self.plan(moment.view(), &work.request)?)?;
         let mut gaps = self.add_files(&mut writer, work.request.secrets)?;
@@ -203,6 +215,13 @@ impl Backups {
     }
 
     fn plan(&self, view: &View, request: &Request) -> Result<Plan> {
+        let recipient = recovery::of(&self.node.realm, view)?;
+        if recipient.is_none() && !request.unencrypted {
+            return Err(Error::conflict(
+                "backup: the realm has no recovery key to encrypt it to; make one with `althing key recovery`, or under \
+                 Care on the page. For a backup that anybody can read, add --unencrypted, or set backup.unencrypted",
+            ));
+        }
         let header = Header {
             realm: self.node.realm.id().to_string(),
             time_us: now_us(),
@@ -212,7 +231,7 @@ impl Backups {
         };
         Ok(Plan {
             header,
-            recipient: recovery::of(&self.node.realm, view)?,
+            recipient,
             // The genesis works as a shared secret: it has a random nonce, all members know it, and the realm id does
             // not reveal it.
             secret: blake3::derive_key("althing backup catalog v1", view.genesis()),

@@ -6,6 +6,7 @@ mod contents;
 pub(crate) use contents::Contents;
 
 use crate::names::ArchiveNames;
+use althing_capsules::FileTime;
 use althing_capsules::{Body, Capsule, Capsules, Found, WHOLE, body_of, need};
 use althing_operations::{Context, Freshness};
 use althing_protocol::{Error, Kind, Result};
@@ -88,7 +89,7 @@ impl Writer {
         if !withheld.is_empty() {
             let note = format!("{NOTE_HEADING}\n\n{}\n", withheld.join("\n"));
             let size = note.len() as u64;
-            let (_, now_us) = capsules.realm().grants()?;
+            let now_us = capsules.realm().log_time_us();
             self.add_file(names.file(NOTE_NAME), time_of(now_us), size, body_of(note.into_bytes()))
                 .await?;
         }
@@ -151,10 +152,9 @@ async fn is_withheld(
     }
 }
 
-/// Returns the `mtime` supplied by the web page or rclone, falling back to the upload time.
+/// Returns the file's own time if the format can hold it, or else that of its upload.
 fn modified(capsule: &Capsule) -> UtcDateTime {
-    let own =
-        capsule.metadata.get("mtime").and_then(|it| it.split('.').next()?.parse::<u32>().ok());
+    let own = FileTime::of(&capsule.metadata).and_then(|it| u32::try_from(it.seconds()).ok());
     time_of(own.map_or(capsule.modified_us, |seconds| u64::from(seconds) * 1_000_000))
 }
 

@@ -178,7 +178,7 @@ impl Machine {
     /// The output of `query:device.list.v1`.
     pub fn devices(&self) -> Value {
         let name = "anybody".to_owned();
-        let caller = Caller { key: SecretKey::from_seed(&[1; 32]).public(), name };
+        let caller = Caller { key: SecretKey::from_seed(&[1; 32]).public(), name, device: None };
         let context = Context { caller, read: Freshness::Local, authority: Arc::new(Everybody) };
         let list = &operations(Some(&self.drivers))[0];
         futures::executor::block_on(list.run(context, json!({}))).unwrap()

@@ -5,6 +5,7 @@
 //! the product of the two would be no useful bound.
 
 use super::state::AppState;
+use althing_operations::memory::{BUDGET, FREE_BYTES_MAX, Share};
 use bytes::Bytes;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
@@ -83,9 +84,17 @@ impl OutputStream for Metered {
                 "held more than {INSTANCE_BYTES_MAX} bytes of unsent bodies at once"
             ))
         })?;
+        // Only spare memory, because nothing takes these bytes back from a visitor who stops reading.
+        let share = match *self.backlog.borrow() + room.num_permits() <= FREE_BYTES_MAX {
+            true => Share::default(),
+            false => BUDGET.take_spare(room.num_permits()).ok_or_else(|| {
+                StreamError::Trap(format_err!("the node has no memory for more unsent bodies"))
+            })?,
+        };
         self.backlog.send_modify(|backlog| *backlog += room.num_permits());
         // Copy, because a spliced piece may keep a larger buffer alive.
-        let chunk = Chunk { bytes: bytes.to_vec(), backlog: self.backlog.clone(), room };
+        let chunk =
+            Chunk { bytes: bytes.to_vec(), backlog: self.backlog.clone(), room, _share: share };
         self.inner.write(Bytes::from_owner(chunk))
     }
 
@@ -114,6 +123,7 @@ struct Chunk {
     bytes: Vec<u8>,
     backlog: watch::Sender<usize>,
     room: OwnedSemaphorePermit,
+    _share: Share,
 }
 
 impl AsRef<[u8]> for Chunk {

@@ -98,7 +98,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_a_deliberate_and_recent_request_commands_a_device() {
-        let ann = Sender::Visitor { name: "ann".to_owned(), key: PublicKey::default() };
+        let ann =
+            Sender::Visitor { id: "ann".into(), name: "Ann".into(), key: PublicKey::default() };
         let button = Sender::Webhook { label: "button".to_owned() };
         for operation in [DEMAND, PUBLISH] {
             assert!(RequestFacts::new(&ann, &Method::GET).check(operation, false).is_err());

@@ -6,6 +6,7 @@
 use crate::HttpBody;
 use althing_protocol::{Error, Hash, Result, limits::IMAGE_BYTES_MAX};
 use bytes::Bytes;
+use headers::{ETag, HeaderMapExt, IfNoneMatch};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full};
 use percent_encoding::percent_decode_str;
@@ -26,7 +27,7 @@ pub struct StaticFiles(BTreeMap<String, StaticFile>);
 struct StaticFile {
     content: Bytes,
     content_type: HeaderValue,
-    etag: HeaderValue,
+    etag: ETag,
 }
 
 /// A section of files within a component.
@@ -134,17 +135,15 @@ impl StaticFiles {
 
 impl StaticFile {
     fn new(name: &str, content: &[u8]) -> Result<Self> {
-        let value = |text: String| {
-            HeaderValue::try_from(text).map_err(|error| Error::internal(error.to_string()))
-        };
+        let internal = |error: &dyn std::error::Error| Error::internal(error.to_string());
         let mut content_type = mime_guess::from_path(name).first_or_octet_stream().to_string();
         if content_type.starts_with("text/") && str::from_utf8(content).is_ok() {
             content_type += "; charset=utf-8";
         }
         Ok(Self {
             content: Bytes::copy_from_slice(content),
-            content_type: value(content_type)?,
-            etag: value(format!("\"{}\"", Hash::of(content)))?,
+            content_type: content_type.parse().map_err(|error| internal(&error))?,
+            etag: format!("\"{}\"", Hash::of(content)).parse().map_err(|error| internal(&error))?,
         })
     }
 
@@ -154,7 +153,7 @@ impl StaticFile {
         let body = Full::new(if has_body { self.content.clone() } else { Bytes::new() });
         let mut response = Response::new(HttpBody::new(body.map_err(|never| match never {})));
         let headers = response.headers_mut();
-        headers.insert(header::ETAG, self.etag.clone());
+        headers.typed_insert(self.etag.clone());
         // Browsers must ask each time, so that upgrades and revocations take effect at once.
         headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
         if is_cached {
@@ -169,9 +168,7 @@ impl StaticFile {
 
     /// Compares tags weakly, since a proxy that compresses a response adds `W/`.
     fn is_cached(&self, asked: &HeaderMap) -> bool {
-        let lines = asked.get_all(header::IF_NONE_MATCH).into_iter();
-        let tags = lines.filter_map(|line| line.to_str().ok()).flat_map(|line| line.split(','));
-        tags.map(str::trim).any(|tag| tag == "*" || self.etag == tag.trim_start_matches("W/"))
+        asked.typed_get::<IfNoneMatch>().is_some_and(|known| !known.precondition_passes(&self.etag))
     }
 }
 

@@ -84,7 +84,9 @@ impl App {
 pub enum Sender {
     /// A person who is signed in.
     Visitor {
-        /// The name that the app is told.
+        /// The id by which the app tells people apart.
+        id: String,
+        /// What the person is called. It can change.
         name: String,
         /// The person's key, which the app never sees.
         key: PublicKey,

@@ -128,12 +128,16 @@ fn name_sender(headers: &mut HeaderMap, sender: &Sender) -> Result<(), Fault> {
     for name in forged {
         headers.remove(name);
     }
-    let (header, text) = match sender {
-        Sender::Visitor { name, .. } => ("althing-visitor", name),
-        Sender::Webhook { label } => ("althing-hook", label),
+    let told = match sender {
+        Sender::Visitor { id, name, .. } => {
+            &[("althing-visitor", id), ("althing-visitor-name", name)][..]
+        }
+        Sender::Webhook { label } => &[("althing-hook", label)],
     };
-    let value = HeaderValue::try_from(utf8_percent_encode(text, ESCAPED).to_string());
-    headers.insert(header, value.map_err(|error| Fault::of_app(format!("{header}: {error}")))?);
+    for &(header, text) in told {
+        let value = HeaderValue::try_from(utf8_percent_encode(text, ESCAPED).to_string());
+        headers.insert(header, value.map_err(|error| Fault::of_app(format!("{header}: {error}")))?);
+    }
     Ok(())
 }
 
@@ -150,10 +154,15 @@ mod tests {
         {
             headers.append(name, HeaderValue::from_static("owner"));
         }
-        let sender = Sender::Visitor { name: "Zoë %41\n".to_owned(), key: PublicKey::default() };
+        let sender = Sender::Visitor {
+            id: "zoe".into(),
+            name: "Zoë %41\n".into(),
+            key: PublicKey::default(),
+        };
         name_sender(&mut headers, &sender).unwrap();
-        assert_eq!(headers["althing-visitor"], "Zo%C3%AB %2541%0A");
+        assert_eq!(headers["althing-visitor"], "zoe");
+        assert_eq!(headers["althing-visitor-name"], "Zo%C3%AB %2541%0A");
         assert_eq!(headers["accept"], "owner");
-        assert_eq!(headers.len(), 2);
+        assert_eq!(headers.len(), 3);
     }
 }

@@ -7,9 +7,9 @@ use crate::{
     record::{decode, encode},
     signer, topic,
 };
-use althing_operations::{Context, Freshness, GrantTemplate, Operation, with};
+use althing_operations::{Context, Freshness, GrantTemplate, Operation, Polls, with};
 use althing_outbound::events::{Announcement, KEY};
-use althing_protocol::{EXTENSION_ROLE, Error, RequiredGrant, Result, limits::within, sys};
+use althing_protocol::{Error, RequiredGrant, Result, limits::within, sys};
 use althing_realm::access::{ReadCheck, Visible};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -53,6 +53,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             },
             with(extensions, subscribe),
         )
+        .polls(Polls::Events)
         .example(json!({"topic": "door"})),
     ]
 }
@@ -113,9 +114,8 @@ async fn publish(
     check_payload(&payload)?;
     let realm = extensions.realm();
     let key = context.caller.key;
-    let (grants, _) = realm.grants()?;
-    let extension = grants.roles(&key).find_map(|role| role.strip_prefix(EXTENSION_ROLE));
-    let publisher = extension.map_or_else(|| format!("key:{key}"), signer::writer);
+    let publisher =
+        realm.grantee(&key)?.extension().map_or_else(|| format!("key:{key}"), signer::writer);
     let put = sys::put(KEY, encode(&Announcement { topic, publisher, payload }));
     let outcome = realm.submit_as(&extensions.node.key, vec![put]).await?.pop().unwrap_or_default();
     let logged = EventLogged { index: outcome.index };

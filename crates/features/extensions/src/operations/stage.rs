@@ -4,9 +4,8 @@ use super::{Edit, NameInput, Owner};
 use crate::{
     Extension, Extensions, Manifest, api, fence,
     http::visitors,
-    letter::Interests,
     limits::EXTENSIONS_MAX,
-    permit::{self, GrantRequest},
+    permit,
     record::{FOLDER, Record, Version},
     schedule::ZonedSchedule,
     signer::{self, Signer},
@@ -20,9 +19,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
-
-/// Every binary that supports this semantics number can run apps, and extensions that act on the house.
-const HOUSE_SEMANTICS: u32 = 3;
 
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
@@ -80,19 +76,12 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
     let (capsules, StageInput { manifest, upload, signature }) = (&extensions.capsules, input);
     let received = capsules.uploaded(&context, FOLDER, &upload).await?;
     manifest.check()?;
-    // Older binaries cannot read such a manifest, and may still be running until the semantics switch.
-    let has_jobs = manifest.grants.iter().any(|request| !request.job_types.is_empty());
-    if let Some(family) = has_jobs.then_some("jobs").or(manifest.single.then_some("leases")) {
-        let realm = extensions.realm();
-        realm.check_switched(family, &realm.view(Freshness::Linearizable).await?).await?;
-    }
     let asked = permit::resolve(&manifest, extensions.running_node()?.registry())?;
     if manifest.http.is_some() {
         let mut permits = asked.iter().flat_map(|request| &request.permits);
         let checked = permits.try_for_each(|permit| fence::check_app(&permit.need()));
         checked.map_err(|error| Error::invalid(error.message).at("manifest"))?;
     }
-    check_members_can_run(&extensions, &manifest, &asked).await?;
     check_visitors(&extensions, &manifest).await?;
     let schedules = manifest.schedules.clone().into_iter();
     let schedules = blocking(move || schedules.map(ZonedSchedule::resolve).collect()).await?;
@@ -121,41 +110,6 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
     let record = Record { staged: Some(version), ..edit.old.clone() };
     capsules.commit(&edit.context, record.replacing(&edit.old, &edit.name).and(component)).await?;
     edit.show().await
-}
-
-/// Fails if a member's release could not read the manifest, or would ignore a part of it.
-async fn check_members_can_run(
-    extensions: &Extensions,
-    manifest: &Manifest,
-    asked: &[GrantRequest],
-) -> Result<()> {
-    let needs_upgrade = manifest.http.is_some()
-        || !manifest.schedules.is_empty()
-        || !manifest.readings.is_empty()
-        || Interests::of(manifest).has_programs()
-        || asked.iter().flat_map(|request| &request.permits).any(permit::acts_on_house);
-    if !needs_upgrade {
-        return Ok(());
-    }
-    let realm = extensions.realm();
-    let view = realm.view(Freshness::Linearizable).await?;
-    let semantics = view.semantics().map_err(|error| Error::internal(error.to_string()))?;
-    if semantics >= HOUSE_SEMANTICS {
-        return Ok(());
-    }
-    let members = realm.semantics_of_members().await?;
-    let Some(member) = members.iter().find(|member| !member.can_run(HOUSE_SEMANTICS)) else {
-        return Ok(());
-    };
-    let (finding, remedy) = match member.answers {
-        true => ("runs", "upgrade"),
-        false => ("is not responding, and may run", "start or remove"),
-    };
-    Err(Error::conflict(format!(
-        "extension {}: member {} {finding} an older release, whose extensions have no schedules, readings, \
-         contract events, web requests, notices, MQTT or devices; {remedy} it first",
-        manifest.name, member.id
-    )))
 }
 
 /// Fails if the manifest lists a key that activation would not give a grant.

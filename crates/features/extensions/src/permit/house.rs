@@ -61,7 +61,7 @@ fn to_demand(device: &str) -> Result<Permit> {
 }
 
 /// Whether `permit` allows notices, MQTT messages or demands on devices.
-pub(crate) fn acts_on_house(permit: &Permit) -> bool {
+pub(super) fn acts_on_house(permit: &Permit) -> bool {
     matches!(
         (permit.program.as_str(), permit.method.as_str()),
         (SYS, ALARM | MQTT_PUBLISH) | (NODE, SWITCH_DEMAND)

@@ -2,7 +2,7 @@
 //!
 //! A request must name its targets, and never gets such a grant for all targets.
 
-use super::{DEMAND, Permit, acts_on_house, lacks};
+use super::{DEMAND, Permit, house::acts_on_house, lacks};
 use crate::{
     Request,
     fence::{ALARM, MQTT_PUBLISH, NODE, SWITCH_DEMAND},
@@ -207,7 +207,7 @@ pub(super) fn words_for_requests(permits: &[&Permit]) -> Vec<String> {
 
 /// The verb and object that describe a non-HTTP `node` permit.
 pub(super) fn phrase(permit: &Permit) -> Option<(&'static str, String)> {
-    let prefix = Some(permit.prefix.as_str()).filter(|_| permit.program == NODE)?;
+    let prefix = (permit.program == NODE).then_some(permit.prefix.as_str())?;
     let named = |thing: &str| match prefix {
         "" => format!("every {thing}"),
         _ => format!("the {thing} {prefix}"),

@@ -34,7 +34,8 @@ fn open_to(visitors: &[&str]) -> Value {
 /// Sends a request, and returns how many the app has counted.
 async fn visit(extensions: &Arc<Extensions>, name: &str) -> u16 {
     let request = http::Request::get("http://app.localhost/").body(HttpBody::default()).unwrap();
-    let sender = Sender::Visitor { name: "owner".into(), key: key(OWNER).public() };
+    let sender =
+        Sender::Visitor { id: "owner".into(), name: "owner".into(), key: key(OWNER).public() };
     extensions.serve(name, sender, request).await.status().as_u16() - 200
 }
 
@@ -158,7 +159,7 @@ async fn an_expiring_token_gains_and_loses_visits_with_its_role() {
     let (node, _) = start().await;
     let shop = Probe { node: &node, name: "shop" };
     let [ann, ben] = [ANN, 3].map(|number| key(number).public());
-    let now_us = node.realm.grants().unwrap().1;
+    let now_us = node.realm.log_time_us();
     let ends_us = now_us + 3_600_000_000;
     node.submit(giving(&ann, ends_us, follower_mark("household"))).await;
     node.submit(giving(&ben, ends_us, follower_mark("house"))).await;

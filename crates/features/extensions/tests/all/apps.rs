@@ -145,7 +145,7 @@ async fn an_app_hears_what_its_requests_publish() {
 
     let body = Full::new(Bytes::new()).map_err(|never| match never {});
     let link = Request::get("http://shop.localhost/").body(HttpBody::new(body)).unwrap();
-    let ann = Sender::Visitor { name: "ann".to_owned(), key: PublicKey::default() };
+    let ann = Sender::Visitor { id: "ann".into(), name: "Ann".into(), key: PublicKey::default() };
     extensions.serve("shop", ann, link).await.into_body().collect().await.unwrap();
     let calls = shop.query("audit").await["calls"].to_string();
     assert!(calls.contains("must not command a device or publish an event"), "{calls}");

@@ -2,18 +2,20 @@
 
 mod argument;
 mod cgroup;
-mod helpers;
+mod order;
 mod process;
 mod template;
 #[cfg(test)]
 mod tests;
 mod usage;
+mod warden;
+mod wardens;
 
 pub use argument::{Argument, ArgumentType};
-pub use helpers::serve_if_helper;
 pub(crate) use template::{Template, file_name, stem};
 pub use usage::Usage;
 pub(crate) use usage::no_place;
+pub use warden::serve_if_helper;
 
 use crate::{
     CommandSettings, Settings,
@@ -24,7 +26,8 @@ use crate::{
 use althing_protocol::{Result, v1};
 use cgroup::Cgroups;
 use rustix::fs::{Access, access};
-use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf};
+use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf, sync::Arc};
+use wardens::Wardens;
 
 /// The attempt's subdirectory used as working directory, `HOME` and `TMPDIR`.
 const SCRATCH: &str = "tmp";
@@ -41,6 +44,7 @@ pub(crate) struct Command {
     program: PathBuf,
     search_path: OsString,
     cgroups: Option<Cgroups>,
+    wardens: Arc<Wardens>,
 }
 
 impl Commands {
@@ -52,6 +56,7 @@ impl Commands {
             return Ok(Self { offered, notes });
         }
         let cgroups = Cgroups::find();
+        let wardens = Arc::<Wardens>::default();
         for (name, settings) in all.commands.clone() {
             let template = Template::parse(&settings)?;
             let own_path = settings.environment.get("PATH").map(OsString::from);
@@ -66,7 +71,9 @@ impl Commands {
             };
             notes.push(format!("command {name} runs {}", program.display()));
             let cgroups = cgroups.clone().ok();
-            offered.insert(name, Command { settings, template, program, search_path, cgroups });
+            let wardens = Arc::clone(&wardens);
+            let command = Command { settings, template, program, search_path, cgroups, wardens };
+            offered.insert(name, command);
         }
         notes.push("rlimit limits the memory, CPU time and file size of each process".into());
         notes.push(match cgroups {

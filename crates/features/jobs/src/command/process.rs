@@ -3,8 +3,9 @@
 use super::{
     Command, SCRATCH,
     cgroup::Cgroup,
-    helpers::{Limits, OWN_BINARY, WARDEN},
+    order::{Limits, Order},
     template::Line,
+    wardens::Warden,
 };
 use crate::{
     attempt::{Attempt, Tail, halted},
@@ -15,19 +16,19 @@ use althing_protocol::{Error, Kind, Result};
 use futures::FutureExt as _;
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::{
+    ffi::{CString, OsString},
     fs::File,
     io,
     os::{
         fd::OwnedFd,
-        unix::{net, process::ExitStatusExt as _},
+        unix::{ffi::OsStringExt as _, process::ExitStatusExt as _},
     },
-    process::{ExitStatus, Stdio},
+    process::ExitStatus,
     time::Duration,
 };
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _},
-    net::UnixStream,
-    process::Child,
+    net::unix::pipe,
     time::{sleep, timeout},
 };
 
@@ -35,24 +36,29 @@ use tokio::{
 const END_WAIT: Duration = Duration::from_secs(3);
 const REASON_CHARS_MAX: usize = 300;
 
+/// A command that a warden has been told to run.
+struct Started {
+    warden: Warden,
+    /// `None` if it goes into a file.
+    stdout: Option<pipe::Receiver>,
+    stderr: pipe::Receiver,
+}
+
 impl Command {
     /// Returns the tail of the program's stdout, once all the command's processes are gone.
     pub(super) async fn execute(&self, attempt: &Attempt, line: Line) -> Result<String> {
         let name = workspace::name_of(attempt.held);
         let cgroup =
             self.cgroups.as_ref().map(|all| all.make(&name, &self.settings)).transpose()?;
-        let (mut warden, socket) = self
-            .spawn(attempt, line, cgroup.as_ref())
+        let Started { warden, stdout, stderr } = (self.start(attempt, line, cgroup.as_ref()).await)
             .map_err(|error| Error::unavailable(format!("command: cannot start: {error}")))?;
-        let stdout = warden.stdout.take();
-        let stderr = warden.stderr.take();
-        let ended = self.supervise(attempt, warden, socket).shared();
+        let ended = self.supervise(attempt, warden).shared();
         // If the warden was killed, a stray process may hold the pipes open.
         let overdue = || ended.clone().then(|_| sleep(END_WAIT));
         let (status, value, errors) = tokio::join!(
             ended.clone(),
             copy_to_log(attempt, stdout, overdue()),
-            copy_to_log(attempt, stderr, overdue()),
+            copy_to_log(attempt, Some(stderr), overdue()),
         );
         match status? {
             status if status.success() => Ok(value.trim_end_matches('\n').to_owned()),
@@ -63,51 +69,55 @@ impl Command {
         }
     }
 
-    fn spawn(
+    async fn start(
         &self,
         attempt: &Attempt,
         line: Line,
         cgroup: Option<&Cgroup>,
-    ) -> io::Result<(Child, UnixStream)> {
+    ) -> io::Result<Started> {
+        let (stdout, its_stdout) = match line.stdout {
+            Some(path) => (None, File::create_new(path)?.into()),
+            None => output_pipe().map(|(own, its)| (Some(own), its))?,
+        };
+        let (stderr, its_stderr) = output_pipe()?;
+        let order = self.order(attempt, line.words, cgroup)?;
+        let mut warden = self.wardens.take()?;
+        order.send([its_stdout, its_stderr], &mut warden.socket).await?;
+        Ok(Started { warden, stdout, stderr })
+    }
+
+    fn order(
+        &self,
+        attempt: &Attempt,
+        words: Vec<OsString>,
+        cgroup: Option<&Cgroup>,
+    ) -> io::Result<Order> {
+        let entrance = cgroup.map(|it| CString::new(it.entrance().into_os_string().into_vec()));
         let limits = Limits {
             memory_bytes: self.settings.memory_bytes_max,
             cpu_seconds: self.settings.cpu_seconds_max,
             // Allow one extra byte, so a truncated file exceeds the output limit and is rejected.
             file_bytes: attempt.worker.settings.output_bytes_max + 1,
-            cgroup_entrance: cgroup.map(Cgroup::entrance),
+            cgroup_entrance: entrance.transpose()?,
         };
-        let stdout = line.stdout.map(File::create_new).transpose()?;
-        let scratch = attempt.dir.join(SCRATCH);
-        let (own, other) = net::UnixStream::pair()?;
-        own.set_nonblocking(true)?;
-        let warden = tokio::process::Command::new(OWN_BINARY)
-            .args([WARDEN, &serde_json::to_string(&limits)?])
-            .arg(&self.program)
-            .args(line.words)
-            .env_clear()
-            .env("PATH", &self.search_path)
-            .env("LANG", "C.UTF-8")
-            .envs([("HOME", &scratch), ("TMPDIR", &scratch)])
-            .envs(&self.settings.environment)
-            .current_dir(&scratch)
-            .stdin(OwnedFd::from(other))
-            .stdout(stdout.map_or_else(Stdio::piped, Stdio::from))
-            .stderr(Stdio::piped())
-            // Ctrl-C must reach the worker only, or the attempt would count as failed.
-            .process_group(0)
-            .spawn()?;
-        Ok((warden, UnixStream::from_std(own)?))
+        let dir = attempt.dir.join(SCRATCH).into_os_string();
+        let mut environment = vec![
+            ("PATH".into(), self.search_path.clone()),
+            ("LANG".into(), "C.UTF-8".into()),
+            ("HOME".into(), dir.clone()),
+            ("TMPDIR".into(), dir.clone()),
+        ];
+        let configured = self.settings.environment.iter();
+        environment.extend(configured.map(|(name, value)| (name.into(), value.into())));
+        let program = self.program.clone().into();
+        let safe_until = *attempt.safe_until.borrow();
+        Ok(Order { program, words, environment, dir, limits, safe_until })
     }
 
-    async fn supervise(
-        &self,
-        attempt: &Attempt,
-        mut warden: Child,
-        socket: UnixStream,
-    ) -> Result<ExitStatus> {
-        let (mut from_warden, mut to_warden) = socket.into_split();
+    async fn supervise(&self, attempt: &Attempt, mut warden: Warden) -> Result<ExitStatus> {
+        let (mut from_warden, mut to_warden) = warden.socket.split();
         let mut safe_until = attempt.safe_until.subscribe();
-        let tell = async move {
+        let tell = async {
             loop {
                 let time = safe_until.borrow_and_update().as_nanos() as u64;
                 // Ignore write errors. The read half reports how the warden exited.
@@ -129,9 +139,14 @@ impl Command {
             ))),
             error = tell => Err(error),
         };
-        // The writing half is closed now, so the warden kills the processes and exits.
+        if status.is_ok() {
+            self.wardens.put_back(warden);
+            return status;
+        }
+        // The warden now kills the processes, and exits.
+        let _ = to_warden.shutdown().await;
         let _ = timeout(END_WAIT, from_warden.read_to_end(&mut Vec::new())).await;
-        let _ = warden.kill().await;
+        let _ = warden.process.kill().await;
         status
     }
 
@@ -150,6 +165,12 @@ impl Command {
         };
         Error::new(kind, format!("command: {reason}"))
     }
+}
+
+/// A pipe from a command: the worker's end, and the command's.
+fn output_pipe() -> io::Result<(pipe::Receiver, OwnedFd)> {
+    let (sender, receiver) = pipe::pipe()?;
+    Ok((receiver, sender.into_blocking_fd()?))
 }
 
 /// Reads `pipe` until it closes, or until `overdue`. Returns the tail of its text.

@@ -9,6 +9,7 @@ mod wire;
 pub(crate) use open::open;
 pub use wire::MESSAGE_BYTES_MAX;
 
+use althing_context::words::quoted;
 use althing_protocol::{Error, Result};
 use imap_proto::{AttributeValue, MailboxDatum, Response, ResponseCode};
 use std::{collections::BTreeMap, time::Duration};
@@ -17,6 +18,7 @@ use wire::{Ending, Frame, Wire, foreign};
 
 /// Maximum number of messages per listing.
 pub(crate) const LISTED_MAX: usize = 1_000;
+const FOLDERS_LISTED_MAX: usize = 40;
 /// Limit on the total reported message size per download. A single message may exceed it.
 pub(crate) const DOWNLOAD_BYTES_MAX: usize = 8 << 20;
 
@@ -86,6 +88,20 @@ impl Session {
             ))
         })?;
         Ok(Folder { validity, uid_last })
+    }
+
+    /// Lists the names of the first [`FOLDERS_LISTED_MAX`] folders, quoted for a message.
+    pub(crate) async fn folders(&mut self) -> Result<Vec<String>> {
+        let mut folders = Vec::new();
+        let ending = self.wire.command(r#"LIST "" "*""#, |response, _| {
+            if let Response::MailboxData(MailboxDatum::List(folder)) = response
+                && folders.len() < FOLDERS_LISTED_MAX
+            {
+                folders.push(quoted(&names::readable(&folder.name)).to_string());
+            }
+            Ok(())
+        });
+        done(ending.await?).map(|()| folders)
     }
 
     async fn uid_last(&mut self) -> Result<u32> {

@@ -26,6 +26,23 @@ pub(super) fn folder(name: &str) -> String {
     encoded
 }
 
+/// The inverse of [`folder`]. A run that cannot be decoded stays as it is.
+pub(super) fn readable(encoded: &str) -> String {
+    let decode = |run: &str| {
+        let bytes = BASE64_NOPAD.decode(run.replace(',', "/").as_bytes()).ok()?;
+        let units: Vec<_> = bytes.as_chunks().0.iter().copied().map(u16::from_be_bytes).collect();
+        String::from_utf16(&units).ok().filter(|text| !text.is_empty())
+    };
+    let mut parts = encoded.split('&');
+    let mut name = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let (run, rest) = part.split_once('-').unwrap_or(("", part));
+        name += &decode(run).unwrap_or_else(|| format!("&{run}"));
+        name += rest;
+    }
+    name
+}
+
 /// Converts ` 4-Mar-2025 10:00:00 +0100` to `2025-03-04`.
 pub(super) fn day(date: &str) -> Option<String> {
     let mut parts = date.trim_start().split(['-', ' ']);

@@ -32,6 +32,7 @@ pub(crate) async fn open(
     source: &Source,
     checked: Option<&[SocketAddr]>,
 ) -> Result<Session, Fault> {
+    outbound.check_is_open()?;
     let secret =
         credentials::secret_for(outbound, &source.credential, &source.address).boxed().await;
     let secret = secret.map_err(|failure| Fault {

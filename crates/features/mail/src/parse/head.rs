@@ -1,7 +1,7 @@
 //! Parses message and MIME part headers.
 
-use super::decode;
-use mail_parser::{Address, HeaderName, MessageParser, MimeHeaders as _, parsers::MessageStream};
+use althing_protocol::charset::{UTF_8, decode_lossy};
+use mail_parser::{AddressList, HeaderForm, HeaderName, MessageParser};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -84,11 +84,10 @@ pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
     part.split_at(at)
 }
 
-/// Normalises header lines for parsing. They should be ASCII, but are often UTF-8 or Latin-1.
+/// Normalises header lines for parsing.
 fn lines_of(head: &[u8], marks_max: usize) -> Vec<u8> {
-    let mut lines = decode::text(None, &head[..head.len().min(HEAD_BYTES_MAX)]);
-    lines.truncate(lines.trim_end().len());
-    limit_special_chars((merge_encoded_words(&lines) + "\n\n").into(), marks_max)
+    let lines = decode_lossy(&head[..head.len().min(HEAD_BYTES_MAX)], UTF_8);
+    limit_special_chars((merge_encoded_words(lines.trim_end()) + "\n\n").into(), marks_max)
 }
 
 /// Replaces `?` and `*` beyond the limit with `_`, because the parser may rescan the whole header for each one.
@@ -100,15 +99,15 @@ pub(crate) fn limit_special_chars(mut head: Vec<u8>, marks_max: usize) -> Vec<u8
     head
 }
 
-/// Some senders split a character across two encoded words. The parser decodes each word separately, so merge them.
+/// Some senders split a character across two encoded words. In a file name, the parser decodes each word separately, so
+/// merge them.
 fn merge_encoded_words(lines: &str) -> String {
-    // The beginning of the last encoded word, like `=?utf-8?q?`.
     let mut all = String::new();
+    // The beginning of the last encoded word, like `=?utf-8?q?`.
     let mut form = "=?";
     for word in lines.split_inclusive([' ', '\t']) {
-        let decoded = || MessageStream::new(word.get(1..)?.as_bytes()).decode_rfc2047();
         if let Some(rest) = word.strip_prefix(form)
-            && decoded().is_some_and(|text| text.starts_with('\u{fffd}'))
+            && begins_inside_a_character(word)
             && let Some(open) = all.trim_end().strip_suffix("?=")
         {
             all.truncate(open.len());
@@ -125,24 +124,30 @@ fn merge_encoded_words(lines: &str) -> String {
     all
 }
 
+fn begins_inside_a_character(word: &str) -> bool {
+    let word = limit_special_chars(word.into(), PART_MARKS_MAX);
+    let decoded = HeaderForm::Text.parse(&word);
+    decoded.value().as_text().is_some_and(|text| text.starts_with('\u{fffd}'))
+}
+
 impl Head {
     /// Parses the headers. Returns `None` if no common mail header is present.
     pub(super) fn read(head: &[u8]) -> Option<Self> {
         use HeaderName::{ContentType, Date, From, MessageId, Received, Subject, To};
         let lines = lines_of(head, MAIL_MARKS_MAX);
         let mail = MessageParser::default().parse_headers(&lines)?;
-        let mut names = mail.headers().iter().map(|header| &header.name);
+        let mut names = mail.headers().iter().map(|header| header.name());
         names.find(|name| {
             matches!(name, From | To | Subject | Date | MessageId | Received | ContentType)
         })?;
         let headers = mail.headers().iter().map(|header| {
-            let raw = lines.get(header.offset_start as usize..header.offset_end as usize);
-            let value = MessageStream::new(raw.unwrap_or_default()).parse_unstructured();
-            Header { name: header.name().into(), value: value.as_text().unwrap_or_default().into() }
+            let text = header.parse_as(HeaderForm::Text);
+            let value = text.value().as_text().unwrap_or_default().into();
+            Header { name: header.name().as_str().into(), value }
         });
         Some(Self {
             message_id: mail.message_id().map(str::to_owned),
-            subject: mail.subject().map(str::to_owned),
+            subject: mail.subject().filter(|subject| !subject.is_empty()).map(str::to_owned),
             date: mail.date().filter(|date| date.is_valid()).map(|date| date.to_rfc3339()),
             from: mailboxes(mail.from()),
             to: mailboxes(mail.to()),
@@ -152,8 +157,8 @@ impl Head {
     }
 }
 
-fn mailboxes(list: Option<&Address<'_>>) -> Vec<Mailbox> {
-    let all = list.into_iter().flat_map(Address::iter);
+fn mailboxes(list: Option<AddressList<'_>>) -> Vec<Mailbox> {
+    let all = list.into_iter().flat_map(|list| list.mailboxes());
     all.map(|one| {
         // Careless senders encode the address together with the name.
         let both = one.name().filter(|_| one.address().is_none());

@@ -1,13 +1,14 @@
 //! Walks a message's MIME parts.
 //!
-//! `mail-parser` is used only for headers, because its own traversal has no depth limit and drops bytes from text with
-//! a wrong charset. Each nesting level scans its bytes once.
+//! `mail-parser` is used only for headers, because its own traversal has no depth limit, and does not report what is
+//! damaged. Each nesting level scans its bytes once.
 
 use super::{
     decode,
     head::{self, HEAD_BYTES_MAX, Head, Label},
     html, tnef,
 };
+use althing_protocol::{charset::Encoding, text_of};
 use std::borrow::Cow;
 
 /// Maximum parts per message, including those in attached messages and `winmail.dat`.
@@ -43,7 +44,7 @@ impl Message {
         let bytes = normalise(bytes)?;
         let mail = without_preface(&bytes);
         let head = Head::read(head::split(mail).0).ok_or(
-            "is not an email: it does not begin with headers like From: and Subject:; give an .eml file",
+            "is not an email: it does not begin with headers like From: and Subject: in ASCII or after a byte order mark; give an .eml file",
         )?;
         let mut walk = Walk::default();
         let mut text = walk.part(mail, "text/plain", 0);
@@ -65,8 +66,9 @@ fn normalise(mut bytes: Vec<u8>) -> Result<Vec<u8>, String> {
     if bytes.starts_with(OUTLOOK_MSG) {
         return Err("is in Outlook's format .msg; save the mail as an .eml file".into());
     }
-    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
-        let text = althing_protocol::text_of("the file", bytes);
+    // Each part has a charset of its own, unless an editor has saved the whole file as text.
+    if Encoding::for_bom(&bytes).is_some() {
+        let text = text_of("the file", &bytes);
         bytes = text.map_err(|error| format!("is not an email; {}", error.message))?.into_bytes();
     }
     if !bytes.trim_ascii_end().contains(&b'\n') {
@@ -75,9 +77,9 @@ fn normalise(mut bytes: Vec<u8>) -> Result<Vec<u8>, String> {
     Ok(bytes)
 }
 
-/// Skips a byte order mark, empty lines and an mbox's first line.
+/// Skips empty lines and an mbox's first line.
 fn without_preface(bytes: &[u8]) -> &[u8] {
-    let mail = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes).trim_ascii_start();
+    let mail = bytes.trim_ascii_start();
     match mail.iter().position(|byte| *byte == b'\n') {
         Some(end) if mail.starts_with(b"From ") => &mail[end + 1..],
         _ => mail,
@@ -129,6 +131,9 @@ impl Walk {
         if !body.is_empty() && head.len() + body.len() == part.len() {
             self.fault("no empty line ends the headers; the rest is read as the body".into());
         }
+        if str::from_utf8(head).is_err() {
+            self.fault("headers are not valid UTF-8; some characters are replaced".into());
+        }
         let mut label = Label::read(head);
         let kind = label.content_type.get_or_insert_with(|| default_type.into()).clone();
         if let Some(subtype) = kind.strip_prefix("multipart/")
@@ -148,9 +153,9 @@ impl Walk {
                 return self.part(&bytes, "text/plain", depth + 1);
             }
             "text/plain" if is_body => {
-                return plain(&decode::text(label.charset.as_deref(), &bytes));
+                return plain(&self.text(label.charset.as_deref(), &bytes));
             }
-            "text/html" if is_body => return from_html(label.charset.as_deref(), &bytes),
+            "text/html" if is_body => return self.html_text(label.charset.as_deref(), &bytes),
             _ if bytes.starts_with(tnef::SIGNATURE) && self.may_open(&bytes, is_copy, depth) => {
                 return self.winmail(label, &bytes);
             }
@@ -165,7 +170,7 @@ impl Walk {
             self.fault(
                 "the mail is marked as multipart but has no parts; it is read as text".into(),
             );
-            return plain(&decode::text(None, body));
+            return plain(&self.text(None, body));
         }
         if !has_end && parts.len() <= PARTS_MAX {
             self.fault("the mail has no end marker; its last part may be cut off".into());
@@ -197,7 +202,19 @@ impl Walk {
             self.fault("winmail.dat could not be read whole, and stays an attachment".into());
             self.file(label, bytes.to_vec());
         }
-        html.map_or_else(|| plain(&text), |html| from_html(None, html))
+        html.map_or_else(|| plain(&text), |html| self.html_text(None, html))
+    }
+
+    fn text<'a>(&mut self, charset: Option<&str>, bytes: &'a [u8]) -> Cow<'a, str> {
+        let decode::Text { text, fault } = decode::text(charset, bytes);
+        if let Some(fault) = fault {
+            self.fault(fault);
+        }
+        text
+    }
+
+    fn html_text(&mut self, charset: Option<&str>, bytes: &[u8]) -> String {
+        plain(&html::text(&self.text(charset, bytes)))
     }
 
     fn file(&mut self, label: Label, bytes: Vec<u8>) {
@@ -238,10 +255,6 @@ fn parts_of<'a>(body: &'a [u8], boundary: &str) -> (Vec<&'a [u8]>, bool) {
 /// The line break before a boundary belongs to the boundary.
 fn without_line_end(part: &[u8]) -> &[u8] {
     part.strip_suffix(b"\r\n").or_else(|| part.strip_suffix(b"\n")).unwrap_or(part)
-}
-
-fn from_html(charset: Option<&str>, bytes: &[u8]) -> String {
-    plain(&html::text(&decode::text(charset, bytes)))
 }
 
 /// Normalizes line endings to LF, and removes terminal control characters.

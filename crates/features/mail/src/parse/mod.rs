@@ -69,6 +69,7 @@ pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
         RequiredGrant::new("node", "mail_parse"),
         with(&Arc::new(parser), parse),
     )
+    .paths(&["path", "attachments_to"])
     .example(json!({"path": "/receipts/order.eml"}))
 }
 

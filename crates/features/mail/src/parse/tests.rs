@@ -88,9 +88,12 @@ fn phone_and_scanner_files_are_detected_by_content() {
 
 #[test]
 fn non_mail_files_are_rejected_with_a_reason() {
-    for (bytes, cause) in
-        [(&b""[..], "is empty"), (PDF, "is not an email"), (b"\xD0\xCF\x11\xE0", ".msg")]
-    {
+    for (bytes, cause) in [
+        (&b""[..], "is empty"),
+        (PDF, "is not an email"),
+        (b"\xD0\xCF\x11\xE0", ".msg"),
+        (b"T\0o\0:\0 \0a\0", "byte order mark"),
+    ] {
         assert!(Message::read(bytes.into()).err().unwrap().contains(cause), "{cause}");
     }
 }
@@ -150,20 +153,38 @@ fn base64_padding_is_optional() {
     }
 }
 
+fn in_charset(charset: &str, bytes: &[u8]) -> Message {
+    read([format!("Content-Type: text/plain; charset={charset}\n\n").as_bytes(), bytes].concat())
+}
+
 #[test]
-fn wrong_charset_does_not_drop_characters() {
+fn text_is_read_in_its_declared_charset() {
     for (charset, bytes, text) in [
-        ("UTF-8", &b"B\xe4ckerei 4,50 \x80"[..], "Bäckerei 4,50 €"),
-        ("utf-8", b"B\xc3\xa4cker M\xfcller", "Bäcker Müller"),
-        ("iso-8859-15", b"B\xc3\xa4cker", "Bäcker"),
+        ("ISO-8859-1", &b"B\xe4ckerei 4,50 \x80"[..], "Bäckerei 4,50 €"),
         ("iso-8859-15", b"\xa4", "€"),
         ("koi8-r", b"\xfe\xc5\xcb", "Чек"),
-        ("unknown", b"\xe9\x1b[2J", "é[2J"),
+        ("iso-2022-jp", b"\x1b$B1_\x1b(B", "円"),
+        ("US-ASCII", b"B\xc3\xa4cker\x1b[2J", "Bäcker[2J"),
     ] {
-        let head = format!("Content-Type: text/plain; charset={charset}\n\n");
-        let message = read([b"Subject: Gr\xfc\xdfe\n", head.as_bytes(), bytes].concat());
-        assert_eq!((message.text.as_str(), message.head.subject.as_deref()), (text, Some("Grüße")));
+        let message = in_charset(charset, bytes);
+        assert_eq!((message.text.as_str(), message.faults), (text, Vec::new()));
     }
+}
+
+#[test]
+fn a_wrong_charset_is_a_fault() {
+    for (charset, bytes, text, fault) in [
+        ("UTF-8", &b"M\xfcller 4,50"[..], "M\u{fffd}ller 4,50", "line 1 is not valid UTF-8"),
+        ("iso-8859-1", b"B\xc3\xa4cker", "BÃ¤cker", "labelled iso-8859-1 is valid UTF-8"),
+        ("klingon", b"B\xc3\xa4cker", "Bäcker", "is unknown"),
+    ] {
+        let message = in_charset(charset, bytes);
+        assert_eq!(message.text, text);
+        assert!(message.faults[0].contains(fault), "{:?}", message.faults);
+    }
+    let message = read(b"Subject: Gr\xfcn\n\nHello");
+    assert_eq!(message.head.subject.as_deref(), Some("Gr\u{fffd}n"));
+    assert!(message.faults[0].contains("headers are not valid UTF-8"));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Parses Outlook's `winmail.dat` (TNEF): a list of attributes, some of which contain property lists.
 
-use super::decode;
+use althing_protocol::charset::{UTF_16LE, WINDOWS_1252, decode_lossy};
 
 pub(super) const SIGNATURE: &[u8] = &0x223E_9F78_u32.to_le_bytes();
 
@@ -107,7 +107,7 @@ fn property(list: &[u8], wanted: u16) -> Option<(u16, &[u8])> {
 }
 
 fn string(kind: u16, bytes: &[u8]) -> String {
-    let text = decode::text((kind == UNICODE).then_some("utf-16le"), bytes);
+    let text = decode_lossy(bytes, if kind == UNICODE { UTF_16LE } else { WINDOWS_1252 });
     text.trim_end_matches('\0').into()
 }
 

@@ -3,10 +3,10 @@
 use super::{read::Unread, xmp};
 use crate::{Media, decoder::Member, takeout};
 use althing_capsules::Change;
-use althing_context::note_error;
+use althing_context::{Wake, Worker, note_error};
 use althing_protocol::{Kind, Result, limits::TXN_OPS_MAX};
 use althing_realm::Freshness;
-use std::{collections::BTreeSet, mem, time::Duration};
+use std::{collections::BTreeSet, mem, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
 /// Number of paths that are looked up at once.
@@ -21,31 +21,8 @@ const DECODER_PAUSE: Duration = Duration::from_secs(5);
 const RESCAN_PAUSE_MIN: Duration = Duration::from_secs(10);
 const RESCAN_PAUSE_MAX: Duration = Duration::from_secs(3_600);
 
-pub(crate) async fn follow(media: &Media) {
-    let mut reader = Reader {
-        media,
-        scan_from: Some(String::new()),
-        has_missed_files: false,
-        scanned_at: Instant::now(),
-        rescan_pause: RESCAN_PAUSE_MIN,
-    };
-    loop {
-        let begun = Instant::now();
-        match reader.round().await {
-            // Leave half of the time for other work.
-            Ok(()) if reader.scan_from.is_some() => sleep(begun.elapsed().min(IDLE_PAUSE)).await,
-            Ok(()) => sleep(IDLE_PAUSE).await,
-            Err(error) => {
-                note_error(&error);
-                reader.has_missed_files = true;
-                sleep(RESCAN_PAUSE_MIN).await;
-            }
-        }
-    }
-}
-
-struct Reader<'a> {
-    media: &'a Media,
+pub(crate) struct Reader {
+    media: Arc<Media>,
     /// Where the scan resumes. None between scans.
     scan_from: Option<String>,
     /// Whether another scan is needed.
@@ -54,8 +31,30 @@ struct Reader<'a> {
     rescan_pause: Duration,
 }
 
-impl Reader<'_> {
-    async fn round(&mut self) -> Result<()> {
+impl Worker for Reader {
+    async fn round(&mut self) -> Result<Wake> {
+        let begun = Instant::now();
+        self.read_next().await.inspect_err(|_| self.has_missed_files = true)?;
+        Ok(match self.scan_from {
+            // Leave half of the time for other work.
+            Some(_) => Wake::After(begun.elapsed().min(IDLE_PAUSE)),
+            None => Wake::Poll(IDLE_PAUSE),
+        })
+    }
+}
+
+impl Reader {
+    pub(crate) fn new(media: Arc<Media>) -> Self {
+        Self {
+            media,
+            scan_from: Some(String::new()),
+            has_missed_files: false,
+            scanned_at: Instant::now(),
+            rescan_pause: RESCAN_PAUSE_MIN,
+        }
+    }
+
+    async fn read_next(&mut self) -> Result<()> {
         match self.media.capsules.take_written("dates").await? {
             Some(written) => {
                 for paths in written.chunks(BATCH_FILES) {
@@ -105,7 +104,7 @@ impl Reader<'_> {
     }
 
     async fn read(&mut self, paths: Vec<String>) -> Result<()> {
-        let Media { capsules, node, .. } = self.media;
+        let Media { capsules, node, .. } = &*self.media;
         let node = node.as_caller(Freshness::Local);
         let unread = capsules.inspect(Freshness::Local, move |capsules, view| {
             let unread =
@@ -117,7 +116,7 @@ impl Reader<'_> {
             let mut change = Change::default();
             for file in files {
                 let noted = match file {
-                    Ok(file) => self.read_file(file, member).await,
+                    Ok(file) => file.read(&self.media, member).await,
                     Err(error) => Err(error.clone()),
                 };
                 // A file whose keeper is offline must not block the others.
@@ -129,17 +128,6 @@ impl Reader<'_> {
             capsules.commit_as_node(change).await?;
         }
         Ok(())
-    }
-
-    async fn read_file(&mut self, file: &Unread, member: Member) -> Result<Change> {
-        match file.read(self.media, member).await {
-            // The member does not know the request. A scan after its upgrade reads the rest.
-            Err(error) if error.kind == Kind::Conflict => {
-                self.has_missed_files = true;
-                file.read_on_old_member(self.media, member).await
-            }
-            noted => noted,
-        }
     }
 
     async fn wait_for_decoder(&self) -> Member {

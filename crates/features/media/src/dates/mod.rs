@@ -10,7 +10,7 @@ mod subject;
 mod xmp;
 
 pub use exported::ExportedXmp;
-pub(crate) use follow::follow;
+pub(crate) use follow::Reader;
 pub(crate) use name::date_in_name;
 pub(crate) use on_demand::read_now;
 pub use xmp::{XMP_SUFFIXES, xmp_paths};

@@ -4,12 +4,11 @@ use super::{Dates, ExportedXmp, FACT, PARSER_VERSION, subject::Subject, xmp};
 use crate::{Media, MediaKind, decoder::Member, takeout};
 use althing_capsules::{Capsules, Change, Found, collect};
 use althing_context::records;
-use althing_models_wire::{Capture, CaptureSearch, DateSearch, Excerpt, MediaRequest, Moment};
+use althing_models_wire::{Capture, CaptureSearch, Excerpt, MediaRequest, Moment};
 use althing_operations::Context;
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View};
 use bytes::Bytes;
-use serde::de::DeserializeOwned;
 
 /// Successive read sizes, tried until the metadata is complete. Their total fits in one peer message.
 const PART_BYTES: [usize; 6] = [128 << 10, 256 << 10, 512 << 10, 1 << 20, 4 << 20, 8 << 20];
@@ -66,8 +65,7 @@ impl Unread {
     pub(super) async fn read(&self, media: &Media, member: Member) -> Result<Change> {
         let mut dates = self.known.clone().unwrap_or_default();
         if !dates.is_current() {
-            let capture =
-                self.search::<CaptureSearch>(media, member, MediaRequest::Capture).await?;
+            let capture = self.search(media, member).await?;
             dates.capture = Capture { taken: capture.taken.or(dates.capture.taken), ..capture };
             dates.parser = Some(PARSER_VERSION);
         }
@@ -109,20 +107,6 @@ impl Unread {
         claimed.await
     }
 
-    /// Like [`read`](Self::read), but uses only the requests that earlier releases know. The file stays unread.
-    pub(super) async fn read_on_old_member(&self, media: &Media, member: Member) -> Result<Change> {
-        let mut dates = self.known.clone().unwrap_or_default();
-        if self.known.is_none() {
-            dates.capture =
-                self.search::<DateSearch>(media, member, MediaRequest::CameraDate).await?;
-        }
-        if dates.takeout.is_none() {
-            dates.takeout =
-                first_date(media, member, MediaRequest::TakeoutDate, &self.json_files).await?;
-        }
-        self.note(&dates)
-    }
-
     fn note(&self, dates: &Dates) -> Result<Change> {
         if self.known.as_ref() == Some(dates) {
             return Ok(Change::default());
@@ -131,20 +115,15 @@ impl Unread {
     }
 
     /// Sends the worker the parts of the file that it asks for.
-    async fn search<Reply: DeserializeOwned + Into<CaptureSearch>>(
-        &self,
-        media: &Media,
-        member: Member,
-        request: MediaRequest,
-    ) -> Result<Capture> {
+    async fn search(&self, media: &Media, member: Member) -> Result<Capture> {
         let mut excerpt = Excerpt::new(self.size);
         let mut search = CaptureSearch { needs: Some(0), ..CaptureSearch::default() };
         for length in PART_BYTES {
             let Some(start) = search.needs else { break };
             excerpt.add(start, &read_part(media, &self.found, start, length).await?);
             let sent = Bytes::copy_from_slice(excerpt.as_bytes());
-            match none_if_damaged::<Reply>(media.decoder.ask(member, request, sent).await)? {
-                Some(reply) => search = reply.into(),
+            match none_if_damaged(media.decoder.ask(member, MediaRequest::Capture, sent).await)? {
+                Some(reply) => search = reply,
                 None => break,
             }
         }

@@ -5,7 +5,7 @@
 use super::{cached, render, request_for};
 use crate::{Media, MediaKind, decoder::Member};
 use althing_capsules::{CacheRoom, Found, WHOLE, collect};
-use althing_context::note_error;
+use althing_context::{Wake, Worker};
 use althing_media_kinds::is_clutter;
 use althing_models_wire::{MediaRequest, ThumbnailSize};
 use althing_ocr::limits::OUTPUT_BYTES_MAX;
@@ -50,31 +50,30 @@ struct Missing {
     request: MediaRequest,
 }
 
-pub(crate) async fn make_ahead(media: Arc<Media>) {
-    if media.node.realm.observes() {
-        return;
-    }
-    let mut maker = Maker { media, scan_from: None };
-    loop {
-        match maker.round().await {
-            Ok(()) if maker.scan_from.is_some() => {}
-            Ok(()) => sleep(IDLE_PAUSE).await,
-            Err(error) => {
-                note_error(&error);
-                sleep(RETRY_PAUSE).await;
-            }
-        }
-    }
-}
-
-struct Maker {
+/// Makes the tiles of new photos before anybody asks.
+pub(crate) struct Maker {
     media: Arc<Media>,
     /// Where the scan resumes. None between scans.
     scan_from: Option<String>,
 }
 
+impl Worker for Maker {
+    async fn round(&mut self) -> Result<Wake> {
+        self.make_next().await?;
+        Ok(if self.scan_from.is_some() {
+            Wake::After(Duration::ZERO)
+        } else {
+            Wake::Poll(IDLE_PAUSE)
+        })
+    }
+}
+
 impl Maker {
-    async fn round(&mut self) -> Result<()> {
+    pub(crate) fn new(media: Arc<Media>) -> Self {
+        Self { media, scan_from: None }
+    }
+
+    async fn make_next(&mut self) -> Result<()> {
         let capsules = &self.media.capsules;
         match capsules.take_written("tiles").await? {
             Some(paths) => self.make_all(paths, Origin::Upload).await,

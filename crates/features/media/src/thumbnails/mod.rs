@@ -3,7 +3,7 @@
 mod ahead;
 mod cached;
 
-pub(crate) use ahead::make_ahead;
+pub(crate) use ahead::Maker;
 
 use crate::{
     Media, MediaKind,
@@ -138,7 +138,7 @@ async fn render(
     };
     match decoder.ask(member, request, file.into()).await {
         Ok(thumbnail) => Cached::made(thumbnail)?.encode(),
-        // Another member's refusal is not final: it may run an older release, or the file was too large to send.
+        // Another member's refusal is not final: the file may only have been too large to send.
         Err(error) if error.kind == Kind::Invalid && is_local => {
             Cached::Refused { reason: error.message, at: SystemTime::now() }.encode()
         }

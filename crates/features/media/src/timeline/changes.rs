@@ -4,7 +4,7 @@ use super::index::{Index, Scope};
 use crate::Media;
 use althing_capsules::FolderPath;
 use althing_context::{Followed, Follower};
-use althing_machine::{Subject, capsules::mounts};
+use althing_machine::capsules::mounts;
 use althing_operations::Context;
 use althing_protocol::{
     Error, Result, SYS,
@@ -33,9 +33,9 @@ impl Rights {
         let rights = media.capsules.inspect(Freshness::Local, move |capsules, view| {
             let version = GrantTable::version(view)
                 .map_err(|error| Error::internal(format!("grants: {error}")))?;
-            let (table, now_us) = capsules.realm().grants_for(&key)?;
-            let own = table.live_grants(Subject::Key(&key), now_us).map(|(_, grant)| grant);
-            let live = own.chain(table.exclusive_grants(now_us)).cloned().collect();
+            let grantee = capsules.realm().grantee(&key)?;
+            let live =
+                grantee.grants().chain(grantee.privacy().exclusive_grants()).cloned().collect();
             Ok(Self { table_version: version.to_vec(), live })
         });
         rights.await

@@ -126,8 +126,7 @@ fn similar<Key: Eq + Hash>(
 /// Returns the outermost folder around `path` that the caller may list, or else `/`.
 fn widest_folder(context: &Context, path: &str) -> FolderPath {
     let mut folders = path.match_indices('/').map(|(slash, _)| &path[..=slash]);
-    let may_list =
-        |folder: &&str| context.authority.allow(&context.caller, &need("list", folder)).is_ok();
+    let may_list = |folder: &&str| context.may(&need("list", folder));
     FolderPath::new(folders.find(may_list).unwrap_or("/"))
 }
 

@@ -29,7 +29,6 @@ use althing_realm::{
     access::{Clearance, Visible},
     blocking,
 };
-use chrono::TimeDelta;
 use index::Scope;
 use order::{Clock, Tile};
 use schemars::JsonSchema;
@@ -54,9 +53,10 @@ pub struct TimelineInput {
     pub only: Option<PhotoCollection>,
     /// The caller's time zone, like `Europe/Berlin`. Determines the day for capture times known only in UTC.
     pub time_zone: Option<String>,
-    /// The caller's UTC offset, used if `time_zone` is absent or unknown to the node.
-    #[serde(default)]
-    pub utc_offset_minutes: i16,
+    /// The caller's UTC offset, used if `time_zone` is absent or unknown to the node. Without it, an unknown zone is an
+    /// error.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub utc_offset_minutes: Option<i16>,
     /// The position of the first tile. The newest tile has position 0.
     #[serde(default)]
     pub offset: usize,
@@ -119,10 +119,7 @@ pub(crate) async fn page(
     input: TimelineInput,
 ) -> Result<TimelinePage> {
     let limit = within("limit", input.limit.unwrap_or(TILES_DEFAULT), 0..=TILES_MAX)?;
-    let clock = match input.time_zone.and_then(|name| name.parse().ok()) {
-        Some(zone) => Clock::Zone(zone),
-        None => Clock::Offset(TimeDelta::minutes(input.utc_offset_minutes.into())),
-    };
+    let clock = Clock::new(input.time_zone.as_deref(), input.utc_offset_minutes)?;
     let scope = Scope { folder: FolderPath::new(&input.path), is_recursive: input.recursive };
     let mut index = cache::current(&media, &context, scope).await?;
     let filter = match input.only {

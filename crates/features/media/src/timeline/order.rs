@@ -7,9 +7,11 @@ use crate::{
     media_file::{Certainty, MediaFile},
     pair,
 };
+use althing_context::tzdata;
 use althing_models_wire::Moment;
+use althing_protocol::Result;
 use chrono::{NaiveDate, NaiveDateTime, TimeDelta};
-use chrono_tz::Tz;
+use jiff::{Timestamp, tz::TimeZone};
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     hash::{DefaultHasher, Hash, Hasher},
@@ -19,18 +21,30 @@ use std::{
 const FOLDERS_MAX: usize = 50;
 
 /// The viewer's clock.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(PartialEq)]
 pub(super) enum Clock {
-    Zone(Tz),
+    Zone(TimeZone),
     Offset(TimeDelta),
 }
 
 impl Clock {
-    fn time(self, moment: Moment) -> NaiveDateTime {
+    /// Prefers the zone. A browser may know zones that this machine does not, so it also sends its offset.
+    pub(super) fn new(zone: Option<&str>, offset_minutes: Option<i16>) -> Result<Self> {
+        match (zone.map(tzdata::named), offset_minutes) {
+            (Some(Ok(zone)), _) => Ok(Self::Zone(zone)),
+            (Some(Err(error)), None) => Err(error),
+            (_, minutes) => Ok(Self::Offset(TimeDelta::minutes(minutes.unwrap_or(0).into()))),
+        }
+    }
+
+    fn time(&self, moment: Moment) -> NaiveDateTime {
         match (self, moment) {
-            (Self::Offset(offset), _) => moment.on_clock(offset),
+            (Self::Offset(offset), _) => moment.on_clock(*offset),
             (Self::Zone(_), Moment::Local(time)) => time,
-            (Self::Zone(zone), Moment::Utc(time)) => time.with_timezone(&zone).naive_local(),
+            (Self::Zone(zone), Moment::Utc(time)) => {
+                let instant = Timestamp::from_second(time.timestamp()).unwrap_or_default();
+                moment.on_clock(TimeDelta::seconds(zone.to_offset(instant).seconds().into()))
+            }
         }
     }
 }
@@ -56,7 +70,7 @@ impl Order {
     pub(super) fn new(index: &Index, clock: Clock, filter: Option<Filter>) -> Self {
         let is_shown = |path: &str| filter.as_ref().is_none_or(|filter| filter.shows(path));
         let files: Vec<_> = index.files().filter(|file| is_shown(&file.path)).cloned().collect();
-        let mut tiles = join_pairs(&files, clock);
+        let mut tiles = join_pairs(&files, &clock);
         if index.scope.is_recursive {
             merge_copies(&mut tiles);
         }
@@ -88,7 +102,7 @@ impl Order {
     }
 }
 
-fn join_pairs(files: &[Arc<MediaFile>], clock: Clock) -> Vec<Tile> {
+fn join_pairs(files: &[Arc<MediaFile>], clock: &Clock) -> Vec<Tile> {
     let videos = pair::videos_by_picture(files);
     let joined: HashSet<_> = videos.values().map(|video| &video.path).collect();
     let tiles = files.iter().filter(|file| !joined.contains(&file.path)).map(|file| Tile {
@@ -132,10 +146,17 @@ mod tests {
 
     #[test]
     fn utc_times_use_the_offset_of_their_own_season() {
-        let clock = Clock::Zone(Tz::Europe__Berlin);
+        let clock = Clock::new(Some("Europe/Berlin"), Some(60)).unwrap();
         let day = |text: &str| clock.time(text.parse().unwrap()).date().to_string();
         assert_eq!(day("2022-08-14T22:30Z"), "2022-08-15");
         assert_eq!(day("2022-01-14T22:30Z"), "2022-01-14");
         assert_eq!(day("2022-08-14T23:30"), "2022-08-14");
+    }
+
+    #[test]
+    fn an_unknown_zone_needs_an_offset() {
+        let clock = |offset| Clock::new(Some("Europe/Atlantis"), offset);
+        assert!(clock(Some(60)).unwrap() == Clock::Offset(TimeDelta::hours(1)));
+        assert!(clock(None).err().unwrap().message.contains("tzdata"));
     }
 }

@@ -1,7 +1,7 @@
 //! Moves an input to its new topics when its device is renamed.
 //!
 //! Only users may write inputs, so the node stores a separate link that applies until the input is rewritten. Inputs
-//! are matched to announcements by topic, which also works for those added manually or by an older release.
+//! are matched to announcements by topic, which also works for those added manually.
 
 use super::{Announcements, announcements::translated, configs};
 use crate::{

@@ -87,7 +87,7 @@ fn configs<'a>(
 fn devices(broker: &Broker, messages: BTreeMap<String, Value>) -> Devices {
     let messages = announcements::translated(broker, messages);
     let mut configs = configs(broker, &messages);
-    // Name triggers and thermostats last, so that other names match those in releases that omit them.
+    // Name triggers and thermostats last, so that they never change the names of other inputs.
     configs
         .sort_by_key(|(_, config)| (config.get(&[climate::PART]).is_some(), config.is_trigger()));
     // A device's name may appear in only one of its configs.

@@ -4,7 +4,7 @@ use crate::{mosquitto::Mosquitto, until};
 use althing_mqtt::{Mqtt, State, Status, Trouble};
 use althing_operations::Freshness;
 use althing_outbound::Outbound;
-use althing_protocol::{SEMANTICS, sys, v1};
+use althing_protocol::sys;
 use althing_realm::now_us;
 use althing_test_host::{TestHost, TestNode};
 use serde_json::{Value, json};
@@ -28,11 +28,7 @@ impl Node {
     /// Creates a single-node realm with the same setup as `althing init`.
     pub(crate) async fn new() -> Self {
         let grants = [althing_readings::grants(), althing_context::lease::grants()].concat();
-        Self::found(grants, SEMANTICS).await
-    }
-
-    pub(crate) async fn found(grants: Vec<v1::Grant>, semantics: u32) -> Self {
-        Self::of(TestHost { semantics, ..TestHost::new(grants) }.with_capsules().node().await)
+        Self::of(TestHost::new(grants).with_capsules().node().await)
     }
 
     /// Adds another voter to the realm.

@@ -1,7 +1,7 @@
 //! Tests error reporting for unreachable, slow or restrictive brokers, and for outdated realms.
 
-use crate::{credentials::STORE, mosquitto::Mosquitto, node::Node, until};
-use althing_protocol::{SEMANTICS, sys};
+use crate::{credentials::STORE, mosquitto::Mosquitto, node::Node};
+use althing_protocol::sys;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use rustix::process::Signal;
 use serde_json::json;
@@ -132,21 +132,6 @@ async fn invalid_settings_are_rejected_or_reported() {
     }
     node.submit(sys::put("/.althing/mqtt/broker", "rubbish")).await;
     node.troubled("does not contain broker settings").await;
-}
-
-#[tokio::test]
-async fn outdated_realm_reports_each_required_upgrade_command() {
-    let node = Node::found(Vec::new(), 1).await;
-    let broker = Mosquitto::open().await;
-    node.set(&broker, json!({})).await;
-    assert!(node.troubled("runs semantics 1").await.remedy.contains("althing semantics 2"));
-    node.submit(sys::semantics(SEMANTICS, true)).await;
-    let command = node.troubled("may not hold the lease").await.command.unwrap();
-    assert_eq!(command, "althing grant role:node sys/leases.hold --prefix althing");
-    node.submit(sys::grant(&althing_context::lease::grants()[0])).await;
-    until("a login", async || (broker.logins() == 1).then_some(())).await;
-    node.call("action:mqtt.add.v1", json!({"name": "a/b", "topic": "t"})).await;
-    assert!(node.troubled("may not record").await.command.unwrap().contains("--prefix /readings"));
 }
 
 #[tokio::test]

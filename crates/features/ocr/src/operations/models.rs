@@ -134,9 +134,8 @@ pub struct ListedModel {
     pub paths: Vec<String>,
     /// Whether the model's files are stored in the realm.
     pub installed: bool,
-    /// The host that the model is downloaded from by default. Older nodes omit it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub site: Option<String>,
+    /// The host that the model is downloaded from by default.
+    pub site: String,
 }
 
 async fn list(runner: Arc<Runner>, context: Context, _: ListModelsInput) -> Result<Models> {
@@ -149,7 +148,7 @@ async fn list(runner: Arc<Runner>, context: Context, _: ListModelsInput) -> Resu
             size: model.files.iter().map(|file| file.size).sum(),
             paths: model.files.iter().map(|file| model.path(file)).collect(),
             installed: model.is_installed(&runner.capsules, context.read).await?,
-            site: Some(model.site().into()),
+            site: model.site().into(),
         });
     }
     // The error applies to all models, so the remedy uses a placeholder name.

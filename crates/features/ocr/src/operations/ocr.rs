@@ -20,6 +20,7 @@ pub(super) fn operation(ocr: &Arc<Ocr>) -> Operation {
         need(),
         with(ocr, read),
     )
+    .paths(&["path"])
     .example(json!({"path": "/receipts/bakery.jpg"}))
 }
 

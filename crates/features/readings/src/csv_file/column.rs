@@ -85,9 +85,9 @@ impl Column {
         };
         let neighbours = titles.iter().map(Title::bare);
         let mut name =
-            name::slug(&layout.choices.spelling.apply(&name::in_latin(parts.bare(), neighbours)));
+            name::slug(&name::without_accents(&name::in_latin(parts.bare(), neighbours)));
         if name.is_empty() {
-            name = name_by_position(at);
+            name = format!("column-{}", at + 1);
         }
         let title = layout.header[at].into();
         Self { at, title, bare_title: parts.bare().into(), name, unit, ..Self::default() }
@@ -163,12 +163,9 @@ impl Column {
 
     /// Whether `name`, as the user typed it, refers to this column.
     pub(super) fn is_called(&self, name: &str) -> bool {
-        // Scripts for earlier releases refer to columns with non-Latin titles by position.
-        let is_position = !self.title.is_ascii() && name == name_by_position(self.at);
         self.title.to_lowercase() == name.to_lowercase()
-            || name::all_of(name).contains(&self.name)
+            || name::of(name) == self.name
             || name::of(&self.bare_title) == name
-            || is_position
     }
 
     pub(super) fn is_named_in(&self, names: &[String]) -> bool {
@@ -227,8 +224,4 @@ impl Column {
             is_likely || has_only_values
         }
     }
-}
-
-fn name_by_position(at: usize) -> String {
-    format!("column-{}", at + 1)
 }

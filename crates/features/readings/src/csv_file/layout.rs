@@ -6,7 +6,7 @@ use csv::{ReaderBuilder, StringRecord, Trim};
 use std::collections::BTreeSet;
 
 /// Candidate separators. The comma is last, because it may be the decimal mark.
-const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
+const SEPARATORS: [u8; 4] = *b"\t;|,";
 /// Maximum number of rows to search for the first value.
 const ROWS_SEARCHED: usize = 200;
 const TRANSPOSED: &str =

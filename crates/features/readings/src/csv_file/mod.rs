@@ -30,7 +30,6 @@ mod title;
 mod words;
 
 pub use moment::{Order, Zone};
-pub use name::Spelling;
 pub use number::Mark;
 pub use series::{Series, Value, hours};
 pub use sheet::{Choices, Sheet, looks_like_formula};

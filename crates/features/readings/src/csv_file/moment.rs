@@ -2,13 +2,19 @@
 
 use super::{List, words};
 use crate::series::DAY_US;
-use chrono::{Datelike, FixedOffset, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta, TimeZone};
-use chrono_tz::{TZ_VARIANTS, Tz};
+use althing_context::tzdata;
+use chrono::{Datelike, FixedOffset, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta};
+use jiff::{
+    Timestamp,
+    tz::{AmbiguousOffset, Offset, TimeZone},
+};
 use std::{fmt, ops::Range};
 
 /// A number is read as a Unix timestamp if it falls in this range: the years 2000 to 2099.
 const EPOCH_S: Range<i64> = 946_684_800..4_102_444_800;
 const NAMED_MONTHS: [&str; 5] = ["%d-%B-%Y", "%d %B %Y", "%d. %B %Y", "%B %d, %Y", "%B %d %Y"];
+const ZONE_AREAS: &str = "Africa America Antarctica Arctic Asia Atlantic Australia Brazil Canada Chile Etc \
+     Europe Indian Mexico Pacific US";
 
 /// The order of the parts of a date.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
@@ -36,7 +42,7 @@ impl Order {
 }
 
 /// A time as it is written in a file.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Stamp {
     dates: Dates,
     pub(super) clock: Clock,
@@ -165,12 +171,12 @@ fn named_date(text: &str) -> Option<(Dates, &str)> {
 }
 
 /// A time of day.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Clock {
     /// Microseconds since midnight. `24:00` is a full day.
     pub(super) us: i64,
     pub(super) zone: Option<Zone>,
-    /// The time is followed by an unknown or ambiguous zone abbreviation.
+    /// The time is followed by an unknown or ambiguous zone.
     pub(super) has_unknown_zone: bool,
     /// The possible range end in `04:00-05:00`. Telling a range from a UTC offset requires the entire column.
     pub(super) end_minute: Option<u16>,
@@ -203,7 +209,7 @@ impl Clock {
 
         let end_minute = range_end_minute(rest);
         let zone = zone_after_time(rest);
-        let has_unknown_zone = zone.is_none() && is_abbreviation(rest);
+        let has_unknown_zone = zone.is_none() && (is_abbreviation(rest) || has_zone_area(rest));
         let is_understood =
             rest.is_empty() || zone.is_some() || has_unknown_zone || end_minute.is_some();
         let us = (seconds * 1e6).round() as i64;
@@ -245,7 +251,7 @@ fn zone_after_time(suffix: &str) -> Option<Zone> {
     if !suffix.contains('/') {
         return None;
     }
-    suffix.parse().ok().map(Zone::Named)
+    tzdata::named(suffix).ok().map(Zone::Named)
 }
 
 /// The numbers of a time of day, as written and not yet checked.
@@ -299,6 +305,11 @@ fn is_abbreviation(word: &str) -> bool {
     is_capitals && word.ends_with(['T', 'Z', 'K']) && !List::NoZone.contains(word)
 }
 
+/// Whether `text` begins like the name of a zone. Such a name must not be ignored where tzdata lacks it.
+pub(super) fn has_zone_area(text: &str) -> bool {
+    text.split_once('/').is_some_and(|(area, _)| ZONE_AREAS.split(' ').any(|it| it == area))
+}
+
 /// Parses a UTC offset such as `Z`, `UTC`, `+01:00`, `-0500` or `GMT+1`.
 fn offset(text: &str) -> Option<FixedOffset> {
     let text = text.to_ascii_uppercase().replace('−', "-");
@@ -342,12 +353,12 @@ pub(super) enum TitleZone {
 }
 
 /// The zone for times that have no offset.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum Zone {
     /// The same offset all year.
     Fixed(FixedOffset),
     /// An IANA time zone.
-    Named(Tz),
+    Named(TimeZone),
 }
 
 impl Zone {
@@ -356,12 +367,8 @@ impl Zone {
         if let Some(offset) = offset(text) {
             return Ok(Self::Fixed(offset));
         }
-        match TZ_VARIANTS.into_iter().find(|zone| zone.name().eq_ignore_ascii_case(text)) {
-            Some(zone) => Ok(Self::Named(zone)),
-            None => {
-                Err("expected a name like Europe/Berlin or UTC, or an offset like +01:00".into())
-            }
-        }
+        let refused = |error| format!("{error}. An offset like +01:00 works too");
+        tzdata::named(text).map(Self::Named).map_err(|error| refused(error.message))
     }
 
     /// The zone in a title like `time (UTC)` or `Date Time, GMT+01:00`.
@@ -373,7 +380,9 @@ impl Zone {
         let suffix = title.rsplit('_').next().filter(|word| word.eq_ignore_ascii_case("utc"));
         if let Some(zone) = words.chain(suffix).rev().find_map(|word| Self::parse(word).ok()) {
             TitleZone::Known(zone)
-        } else if words::split(title).any(|it| is_abbreviation(it) || List::ZoneHint.contains(it)) {
+        } else if title.split(marks).any(has_zone_area)
+            || words::split(title).any(|it| is_abbreviation(it) || List::ZoneHint.contains(it))
+        {
             TitleZone::Unclear
         } else {
             TitleZone::Absent
@@ -381,15 +390,22 @@ impl Zone {
     }
 
     /// Resolves a local time to its possible instants. Returns `None` in the hour skipped when DST starts.
-    pub(super) fn moments(self, local: NaiveDateTime) -> Option<Moments> {
-        let found = match self {
-            Self::Fixed(offset) => offset.from_local_datetime(&local).map(|at| at.to_utc()),
-            Self::Named(zone) => zone.from_local_datetime(&local).map(|at| at.to_utc()),
+    pub(super) fn moments(&self, local: NaiveDateTime) -> Option<Moments> {
+        let local = local.and_utc();
+        let (earlier_s, later_s) = match self {
+            Self::Fixed(offset) => (offset.local_minus_utc(), offset.local_minus_utc()),
+            Self::Named(zone) => {
+                let civil =
+                    Offset::UTC.to_datetime(Timestamp::from_second(local.timestamp()).ok()?);
+                match zone.to_ambiguous_timestamp(civil).offset() {
+                    AmbiguousOffset::Unambiguous { offset } => (offset.seconds(), offset.seconds()),
+                    AmbiguousOffset::Fold { before, after } => (before.seconds(), after.seconds()),
+                    AmbiguousOffset::Gap { .. } => return None,
+                }
+            }
         };
-        Some(Moments {
-            earliest_us: found.earliest()?.timestamp_micros(),
-            latest_us: found.latest()?.timestamp_micros(),
-        })
+        let utc_us = |offset_s: i32| local.timestamp_micros() - i64::from(offset_s) * 1_000_000;
+        Some(Moments { earliest_us: utc_us(earlier_s), latest_us: utc_us(later_s) })
     }
 }
 
@@ -398,7 +414,7 @@ impl fmt::Display for Zone {
         match self {
             Self::Fixed(offset) if offset.local_minus_utc() == 0 => f.write_str("UTC"),
             Self::Fixed(offset) => write!(f, "UTC{offset}"),
-            Self::Named(zone) => f.write_str(zone.name()),
+            Self::Named(zone) => f.write_str(zone.iana_name().unwrap_or_default()),
         }
     }
 }

@@ -1,7 +1,6 @@
 //! Derives series names from CSV titles and labels.
 //!
-//! Users re-import files as they grow, so names from earlier releases must remain reproducible. That is why [`slug`]
-//! handles so few accents, and why text is only transliterated if it would otherwise be lost.
+//! Users re-import files as they grow, so the name for a given text must never change.
 
 use crate::series::NAME_BYTES_MAX;
 use althing_context::titles::id_of;
@@ -11,36 +10,15 @@ use unicode_normalization::UnicodeNormalization as _;
 /// The last character of Unicode's main blocks for Latin.
 const LAST_LATIN: char = '\u{24f}';
 
-/// How accented letters are handled in names.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub enum Spelling {
-    /// `Île` becomes `ile`, in either Unicode form.
-    #[default]
-    Plain,
-    /// As in older releases: most such letters are dropped, unless the text is decomposed.
-    Released,
-}
-
-impl Spelling {
-    pub(super) fn apply(self, text: &str) -> String {
-        if self == Self::Released {
-            return text.into();
-        }
-        let is_accented = |c: char| matches!(c, 'À'..=LAST_LATIN) && c.is_alphabetic();
-        text.nfc()
-            .map(|c| if is_accented(c) { id_of(&c.to_string()) } else { c.to_string() })
-            .collect()
-    }
-}
-
 /// Returns the name for `text`, without checking for collisions.
 pub(super) fn of(text: &str) -> String {
-    slug(&in_latin(text, []))
+    slug(&in_latin(&without_accents(text), []))
 }
 
-/// Returns the names for `text` in both the current and legacy spellings.
-pub(super) fn all_of(text: &str) -> [String; 2] {
-    [Spelling::Plain, Spelling::Released].map(|spelling| of(&spelling.apply(text)))
+/// Turns `Île` into `ile`, in either Unicode form.
+pub(super) fn without_accents(text: &str) -> String {
+    let is_accented = |c: char| matches!(c, 'À'..=LAST_LATIN) && c.is_alphabetic();
+    text.nfc().map(|c| if is_accented(c) { id_of(&c.to_string()) } else { c.to_string() }).collect()
 }
 
 /// Keeps Latin letters and digits, and replaces everything else with dashes.

@@ -63,7 +63,7 @@ impl Series {
     pub(super) fn is_called(&self, name: &str) -> bool {
         let last = self.name.rsplit('/').next();
         [&self.column, &self.name].iter().any(|own| own.to_lowercase() == name.to_lowercase())
-            || name::all_of(name).iter().any(|name| last == Some(name))
+            || last == Some(name::of(name).as_str())
     }
 
     /// Sorts the values by time and removes duplicates.

@@ -21,8 +21,6 @@ const TWO_MARKS: &str =
 pub struct Choices {
     /// The file's name without its extension.
     pub stem: String,
-    /// How to spell accented letters in series names.
-    pub spelling: name::Spelling,
     /// The `NODE/PLUGIN` prefix for series names.
     pub prefix: Option<String>,
     /// The time columns.
@@ -103,7 +101,7 @@ impl Sheet {
         notes.extend(choices.skipped.iter().map(|name| Omission::Skipped.note(name)));
         Ok(Self {
             time: timeline.describe(&layout, &time),
-            zone: describe_zone(timeline.zone),
+            zone: describe_zone(timeline.zone.as_ref()),
             by: table.keys.columns.iter().map(|column| column.title.clone()).collect(),
             series: all,
             notes,
@@ -483,11 +481,11 @@ impl<'a> Table<'a> {
         {
             return format!("{}/{last}", choices.prefix.as_deref().unwrap_or(own_prefix));
         }
-        let last = name::slug(&choices.spelling.apply(text));
+        let last = name::slug(&name::without_accents(text));
         if let Some(prefix) = &choices.prefix {
             return format!("{prefix}/{last}");
         }
-        let stem = name::of(&choices.spelling.apply(&choices.stem));
+        let stem = name::of(&choices.stem);
         let stem = if stem.is_empty() { "file" } else { &stem };
         format!("import/{stem}/{last}")
     }

@@ -1,5 +1,6 @@
 //! Chooses the columns that hold the time.
 
+use super::moment::has_zone_area;
 use super::{Clock, Column, List, Stamp, Zone};
 use csv::StringRecord;
 
@@ -162,8 +163,9 @@ fn is_am_pm(column: &Column) -> bool {
 }
 
 fn is_suffix(column: &Column) -> bool {
-    let holds_zones =
-        column.has_only(|cell| cell.contains(['/', ':', 'T']) && Zone::parse(cell).is_ok());
+    let holds_zones = column.has_only(|cell| {
+        has_zone_area(cell) || (cell.contains(['/', ':', 'T']) && Zone::parse(cell).is_ok())
+    });
     let is_zone = column.mentions(List::Zone) || (holds_zones && !column.mentions(List::Key));
     is_am_pm(column) || (is_zone && column.dates == 0)
 }

@@ -18,8 +18,8 @@ const SPRING: &str = "because the clocks go forward then; if the logger ignores 
      offset, like --zone +01:00";
 const UNPAIRED: &str = "is in the hour that autumn repeats, and the rows do not tell whether it is summer time; \
      add its offset, like +02:00, or delete the line";
-const UNKNOWN_ZONE: &str =
-    "names a zone that is unknown or ambiguous; use --zone, like America/Chicago or -06:00";
+const UNKNOWN_ZONE: &str = "names a zone that is unknown or ambiguous, or not in this machine's tzdata; \
+     use --zone, like America/Chicago or -06:00";
 
 pub(super) struct Timeline {
     /// The possible instants for each row.
@@ -29,7 +29,7 @@ pub(super) struct Timeline {
 }
 
 /// The zone for times that have none of their own.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(super) struct DefaultZone {
     zone: Zone,
     source: ZoneSource,
@@ -75,8 +75,9 @@ impl Timeline {
 
         let order = match choices.dates {
             Some(order) => order,
-            None => order::infer(&mut stamps, choices.now_us)
-                .map_err(|OpenOrder { row }| reject(row, BadTime::AmbiguousDate(stamps[row])))?,
+            None => order::infer(&mut stamps, choices.now_us).map_err(|OpenOrder { row }| {
+                reject(row, BadTime::AmbiguousDate(stamps[row].clone()))
+            })?,
         };
         if choices.zone.is_none()
             && let Some(at) = stamps.iter().position(|stamp| stamp.clock.has_unknown_zone)
@@ -88,7 +89,7 @@ impl Timeline {
 
         let mut moments = Vec::with_capacity(stamps.len());
         for (at, stamp) in stamps.iter().enumerate() {
-            let resolved = resolve(stamp, order, zone, choices);
+            let resolved = resolve(stamp, order, zone.as_ref(), choices);
             moments.push(resolved.map_err(|problem| reject(at, problem))?);
         }
         Ok(Self { moments, zone })
@@ -199,17 +200,19 @@ fn is_sorted_by_clock(times: &[&[Occurrence]]) -> bool {
 fn resolve(
     stamp: &Stamp,
     order: Order,
-    default: Option<DefaultZone>,
+    default: Option<&DefaultZone>,
     choices: &Choices,
 ) -> Result<Moments, BadTime> {
     let local = stamp.local(order).ok_or(BadTime::OtherOrder(choices.dates))?;
-    let zone = stamp.clock.zone.or(default.map(|default| default.zone));
-    let moments = zone.and_then(|zone| zone.moments(local)).ok_or(BadTime::Skipped(default))?;
+    let zone = stamp.clock.zone.as_ref().or(default.map(|default| &default.zone));
+    let moments = zone
+        .and_then(|zone| zone.moments(local))
+        .ok_or_else(|| BadTime::Skipped(default.cloned()))?;
     if moments.earliest_us < 0 {
         return Err(BadTime::Before1970);
     }
     if moments.earliest_us.cast_unsigned() > choices.now_us + AHEAD_US_MAX {
-        return Err(BadTime::InFuture(default));
+        return Err(BadTime::InFuture(default.cloned()));
     }
     Ok(moments)
 }
@@ -232,7 +235,7 @@ fn are_ranges(stamps: &[Stamp]) -> bool {
 
 /// Chooses the default zone: `--zone`, then the header, then this machine's zone.
 fn default_zone(layout: &Layout<'_>, time: &TimeColumns<'_>) -> Result<DefaultZone, String> {
-    if let Some(zone) = layout.choices.zone {
+    if let Some(zone) = layout.choices.zone.clone() {
         return Ok(DefaultZone { zone, source: ZoneSource::Flag });
     }
     let titles = [time.text(&layout.header), time.text(&layout.units)];
@@ -244,14 +247,17 @@ fn default_zone(layout: &Layout<'_>, time: &TimeColumns<'_>) -> Result<DefaultZo
             TitleZone::Absent => {}
         }
     }
-    match layout.choices.machine_zone {
+    match layout.choices.machine_zone.clone() {
         Some(zone) => Ok(DefaultZone { zone, source: ZoneSource::Machine }),
-        None => Err("names no time zone, and this machine's zone is unknown; use --zone".into()),
+        None => Err(
+            "names no time zone, and this machine's zone is unknown; use --zone, or install tzdata"
+                .into(),
+        ),
     }
 }
 
 /// Describes the zone and its source.
-pub(super) fn describe_zone(default: Option<DefaultZone>) -> String {
+pub(super) fn describe_zone(default: Option<&DefaultZone>) -> String {
     let Some(DefaultZone { zone, source }) = default else {
         return "given with each time".into();
     };
@@ -287,11 +293,11 @@ impl BadTime {
             }
             Self::OtherOrder(None) => OTHER_ORDER.into(),
             Self::Skipped(zone) => {
-                format!("does not exist in the zone ({}), {SPRING}", describe_zone(zone))
+                format!("does not exist in the zone ({}), {SPRING}", describe_zone(zone.as_ref()))
             }
             Self::Before1970 => "is before 1970; delete the row".into(),
             Self::InFuture(zone) => {
-                format!("is in the future; check the zone ({})", describe_zone(zone))
+                format!("is in the future; check the zone ({})", describe_zone(zone.as_ref()))
             }
         }
     }

@@ -4,7 +4,7 @@ use super::*;
 use crate::measurement::Quality;
 use crate::run::Point;
 use crate::series::DAY_US;
-use crate::{Feed, missing_grants, operations, run};
+use crate::{Feed, operations, run};
 use althing_protocol::{Kind, sys, v1};
 use althing_test_host::{OWNER, TestHost, TestNode};
 use serde_json::{Value, json};
@@ -143,7 +143,8 @@ async fn completed_hours_are_compacted_and_expired_values_deleted() {
 
     world.call("action:readings.keep.v1", json!({"raw_days": 1})).await.unwrap();
     let kept = world.call("query:readings.keep.v1", json!({})).await.unwrap();
-    assert_eq!(kept, json!({"raw_days": 1, "minute_days": 90, "hour_days": null}));
+    let days = ["raw_days", "minute_days", "hour_days"].map(|name| kept[name].as_u64());
+    assert_eq!(days, [Some(1), Some(90), None]);
     let close_at = |us| close::run(Arc::clone(&world.realm), key(200), "kitchen".into(), us, us);
 
     // An unreadable setting must not fall back to the defaults.
@@ -153,7 +154,8 @@ async fn completed_hours_are_compacted_and_expired_values_deleted() {
     assert!(refused.message.contains("no history is deleted"), "{refused}");
     assert!(!world.keys(&format!("{prefix}bme680/temperature/raw/")).await.is_empty());
 
-    world.call("action:readings.keep.v1", kept).await.unwrap();
+    let anew = json!({"raw_days": 1, "minute_days": 90, "replace": true});
+    world.call("action:readings.keep.v1", anew).await.unwrap();
     close_at(minute(0) + 3 * DAY_US).await.unwrap();
     assert_eq!(world.keys(&format!("{prefix}bme680/temperature/raw/")).await.len(), 0);
     // Only the per-minute values remain.
@@ -210,7 +212,7 @@ async fn restart_resumes_the_current_hour_under_the_same_name() {
 }
 
 #[tokio::test]
-async fn missing_grant_buffers_readings_and_suggests_a_command() {
+async fn missing_grant_buffers_readings() {
     let world = World::new(Vec::new()).await;
     let recorder = world.recorder("kitchen");
     let now_us = store::now_us();
@@ -221,13 +223,8 @@ async fn missing_grant_buffers_readings_and_suggests_a_command() {
         assert_eq!(error.kind, Kind::Denied, "{error}");
         assert!(error.message.ends_with("wait in memory"), "{error}");
     }
-    let missing = missing_grants(&world.realm, &key(200).public());
-    let command =
-        |prefix| format!("althing grant role:node 'sys/get|put|delete' --prefix {prefix}");
-    assert_eq!(missing, ["/readings", "/readings-history"].map(command));
     let grants = crate::grants().iter().map(sys::grant).collect();
     world.realm.submit_as(&key(1), grants).await.unwrap();
-    assert_eq!(missing_grants(&world.realm, &key(200).public()), Vec::<String>::new());
     recorder.record_at(Vec::new(), now_us + 3 * SECOND_US).await.unwrap();
     assert_eq!(world.keys("/readings-history/kitchen/.open/").await.len(), 3);
     world.realm.shutdown().await.unwrap();

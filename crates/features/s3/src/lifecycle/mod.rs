@@ -66,7 +66,7 @@ pub(crate) async fn put(call: Call, input: PutBucketLifecycleConfigurationInput)
         }
     }
     let lifecycle =
-        Lifecycle { rules, access_key: call.context.caller.key.to_string(), run_seconds: 0 };
+        Lifecycle { rules, access_key: call.context.caller.signer().to_string(), run_seconds: 0 };
     settings::change(&call, &input.bucket, |it| it.lifecycle = Some(lifecycle)).await
 }
 

@@ -10,7 +10,7 @@ use crate::{
     settings::{self, Settings},
 };
 use althing_capsules::{Capsule, PathVersion};
-use althing_operations::{Caller, Freshness};
+use althing_operations::{Caller, Freshness, GrantCheck};
 use althing_protocol::{Error, Kind, PublicKey};
 use std::{
     convert::Infallible,
@@ -70,7 +70,7 @@ async fn apply(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> Ans
             expire_all(&call, bucket, &lifecycle, now).await.map_err(|refusal| refusal.error)
         })
     });
-    Ok(Arc::clone(&api.gate).admit("s3.lifecycle", caller, work).await?)
+    Ok(Arc::clone(&api.gate).admit("s3.lifecycle", caller, GrantCheck::Once, work).await?)
 }
 
 fn abort_old_uploads(api: &Api, bucket: &str, lifecycle: &Lifecycle, now: u64) {

@@ -171,7 +171,7 @@ async fn a_temporary_name_arrives_with_its_rename() {
 #[tokio::test]
 async fn only_committed_files_are_remembered_even_without_a_delivery() {
     let server = Server::with_camera().await;
-    // An older member writes no receipt either.
+    // A put that is no delivery writes no receipt.
     server.put("old.jpg", "old").await;
     server.tidy_away("old.jpg").await;
     let call = server.call(OWNER);

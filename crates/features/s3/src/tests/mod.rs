@@ -16,7 +16,7 @@ use crate::{
 };
 use althing_capsules::{Attributes, Change, WHOLE, body_of, path::SECRETS};
 use althing_context::Feature;
-use althing_operations::Caller;
+use althing_operations::{Caller, GrantCheck};
 use althing_protocol::{Result, SYS, sys, v1};
 use althing_realm::{Realm, now_us};
 use althing_test_host::{OWNER, TestHost, TestNode, context, key};
@@ -42,9 +42,10 @@ impl Gate for OwnerGate {
         self: Arc<Self>,
         _: &'a str,
         _: Caller,
+        check: GrantCheck,
         work: Work<'a>,
     ) -> BoxFuture<'a, Result<()>> {
-        work(context(&self.0, OWNER), permit())
+        Box::pin(context(&self.0, OWNER).admit(check, |context| work(context, permit())))
     }
 }
 

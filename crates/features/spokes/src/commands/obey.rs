@@ -3,6 +3,7 @@
 use super::store::{self, ClaimedCommand, CommandStore, Record};
 use super::{CommandState, Obey, REASON_CHARS_MAX, Report};
 use crate::time_of_entry;
+use althing_context::Wake;
 use althing_operations::{Freshness, text::on_one_line};
 use althing_protocol::{Error, Result, limits, v1};
 use althing_readings::transfer::claim;
@@ -93,17 +94,10 @@ async fn follow(
     }
 }
 
-/// Periodically removes expired commands and old records while this node is the leader.
-pub(crate) async fn sweep(store: CommandStore) {
-    loop {
-        sleep(SWEEP_EVERY).await;
-        if store.realm.leads()
-            && let Err(error) = async { store.sweep(store.realm.grants()?.1).await }.await
-        {
-            tracing::debug!(%error, "could not delete old commands yet");
-            althing_context::note_error(&error);
-        }
-    }
+/// Removes expired commands and old records. Runs on the leader.
+pub(crate) async fn sweep(store: Arc<CommandStore>) -> Result<Wake> {
+    store.sweep(store.realm.log_time_us()).await?;
+    Ok(Wake::Poll(SWEEP_EVERY))
 }
 
 impl CommandStore {

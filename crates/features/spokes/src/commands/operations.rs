@@ -2,7 +2,7 @@
 
 use super::obey::{RECORD_AGE_US_MAX, RECORDS_MAX};
 use super::store::{self, CommandRequest, CommandStore, Record};
-use super::{Command, CommandState, ROOT, missing_grants};
+use super::{Command, CommandState, ROOT};
 use crate::{api, time_of_entry};
 use althing_operations::{
     Context, GrantTemplate, Operation, RequiredGrant, text::on_one_line, with,
@@ -250,16 +250,14 @@ impl CommandStore {
 
     /// Returns pending and past commands, newest first.
     async fn commands(&self, context: &Context, node: Option<String>) -> Result<Vec<CommandShown>> {
-        let (view, (_, now_us)) = (self.realm.view(context.read).await?, self.realm.grants()?);
+        let (view, now_us) = (self.realm.view(context.read).await?, self.realm.log_time_us());
         let read = blocking(move || {
             Ok((store::waiting(&view, node.as_deref())?, store::records(&view, node.as_deref())?))
         });
         let (waiting, mut records) = read.await?;
-        let reason = missing_grants(&self.realm, &self.secret.public())
-            .map(|command| format!("the realm lacks the grant for commands; run once: {command}"));
         for waiting in waiting.into_iter().rev().take(LISTED_MAX) {
             let sent_us = time_of_entry(&self.realm, waiting.id).await;
-            records.push(Record { sent_us, reason: reason.clone(), ..waiting });
+            records.push(Record { sent_us, ..waiting });
         }
         records.sort_by_key(|record| std::cmp::Reverse(record.id));
         Ok(records.into_iter().map(|record| shown(record, now_us)).collect())

@@ -119,7 +119,7 @@ impl HubOptions {
         };
         let bytes = if_exists(fs::read(&self.pin_file)).map_err(|error| damaged(&error))?;
         let Some(bytes) = bytes else { return Ok(None) };
-        let text = text_of(&what, bytes)?;
+        let text = text_of(&what, &bytes)?;
         let pair = text.trim().split_once(char::is_whitespace);
         let pair = pair.and_then(|(url, key)| Some((url.parse().ok()?, key.trim().parse().ok()?)));
         let (address, key): (HubAddress, _) =

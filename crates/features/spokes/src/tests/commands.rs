@@ -147,15 +147,11 @@ async fn unclaimed_commands_expire_and_old_records_are_deleted() {
 }
 
 #[tokio::test]
-async fn older_realm_reports_the_missing_grant_and_still_accepts_pushes() {
+async fn a_hub_without_the_grant_for_commands_still_accepts_pushes() {
     let hub = Machine::with_grants(HUB, althing_readings::grants()).await;
     hub.admit(SPOKE, "shed").await;
     let node = hub.start(Role::Hub, "hall");
     let id = send(&node, "beep", json!({"node": "shed"})).await;
     receive(&node, pushes::sealed(SPOKE, &hub, &pushes::empty("shed"))).await.unwrap();
-    let reason = show(&node, "shed", "buzzer", id).await["reason"].to_string();
-    assert!(
-        reason.contains("althing grant role:node 'sys/get|put|delete' --prefix /commands"),
-        "{reason}"
-    );
+    assert_eq!(show(&node, "shed", "buzzer", id).await["state"], "waiting");
 }

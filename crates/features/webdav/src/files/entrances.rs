@@ -14,9 +14,10 @@ impl Files {
             return Ok(vec![phone.folder.clone()]);
         }
         let key = &self.local.context.caller.key;
-        let (grants, now_us) = self.local.capsules.realm().grants_for(key)?;
+        let grantee = self.local.capsules.realm().grantee(key)?;
+        let privacy = grantee.privacy();
         let mut entrances = Vec::new();
-        for (_, grant) in grants.live_grants(key.into(), now_us) {
+        for grant in grantee.grants() {
             let path = str::from_utf8(&grant.prefix).unwrap_or_default().trim_end_matches('/');
             let is_for_files =
                 [SYS, "*"].contains(&grant.program.as_str()) && path.starts_with('/');
@@ -26,7 +27,7 @@ impl Files {
             let folder = FolderPath::new(path);
             let is_usable = ["list", "get", "put"].iter().any(|method| self.may(method, &folder));
             // Its holder must find a private folder while it is empty, or she makes a public one beside it.
-            let is_private = grants.exclusive_grants(now_us).any(|it| it.prefix == grant.prefix);
+            let is_private = privacy.exclusive_grants().any(|it| it.prefix == grant.prefix);
             if is_usable && (is_private || !self.may("list", &FolderPath::new(parent_of(path)))) {
                 entrances.push(folder);
             }

@@ -1,34 +1,14 @@
 //! What a client learns about a file or a folder.
 
 use crate::{drive::Drive, reply::except};
+use althing_capsules::FileTime;
 use althing_capsules::{Capsule, Found};
 use althing_protocol::{Error, Kind, Result};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::{Instant, timeout_at};
 
-/// The metadata field in which the page, the CLI and S3 clients store a file's time.
-const MTIME: &str = "mtime";
 /// The end of the year 9999. Formatting a later date panics.
 const SECONDS_MAX: u64 = 253_402_300_799;
-
-/// A modification time, in seconds since the Unix epoch.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) struct FileTime(u64);
-
-impl FileTime {
-    pub(crate) fn from_seconds(text: &str) -> Option<Self> {
-        text.split('.').next()?.parse().ok().filter(|seconds| *seconds <= SECONDS_MAX).map(Self)
-    }
-
-    pub(crate) fn from_date(text: &str) -> Option<Self> {
-        Some(Self(httpdate::parse_http_date(text).ok()?.duration_since(UNIX_EPOCH).ok()?.as_secs()))
-    }
-
-    /// The name and the value of the metadata field.
-    pub(crate) fn field(self) -> (String, String) {
-        (MTIME.to_owned(), self.0.to_string())
-    }
-}
 
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
@@ -56,8 +36,9 @@ impl Entry {
 
     /// Describes the original of a file, or a phone's receipt.
     pub(crate) fn original(capsule: Capsule) -> Self {
-        let sent = capsule.metadata.get(MTIME).and_then(|text| FileTime::from_seconds(text));
-        let seconds = sent.map_or(capsule.modified_us / 1_000_000, |time| time.0);
+        let sent = FileTime::of(&capsule.metadata);
+        // An HTTP date cannot be before 1970.
+        let seconds = sent.map_or(capsule.modified_us / 1_000_000, |it| it.seconds().max(0) as u64);
         Self {
             path: capsule.path,
             size: capsule.size,

@@ -12,7 +12,7 @@ mod listing;
 mod write;
 
 pub(crate) use device::{Activity, Device};
-pub(crate) use entry::{Entry, FileTime};
+pub(crate) use entry::Entry;
 
 use crate::{
     camera::Phone,
@@ -150,6 +150,6 @@ impl Files {
 
     fn may(&self, method: &str, path: &str) -> bool {
         let context = &self.local.context;
-        context.authority.allow(&context.caller, &need(method, path)).is_ok()
+        context.may(&need(method, path))
     }
 }

@@ -1,6 +1,6 @@
 //! Changes files and folders, by a person's rules or by a phone's.
 
-use super::{FileTime, Files, Place};
+use super::{Files, Place};
 use crate::{
     drive::Drive,
     moves,
@@ -8,6 +8,7 @@ use crate::{
     request::parent_of,
     saves::{self, Put},
 };
+use althing_capsules::FileTime;
 use althing_capsules::{
     Announced, Attributes, FolderPath, Found, Received, body_of,
     moves::{MoveInput, Route},

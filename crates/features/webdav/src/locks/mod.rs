@@ -76,18 +76,16 @@ impl Locks {
     }
 
     fn may_change(&self, scope: &Scope) -> bool {
-        let context = &self.drive.context;
-        let may = |method| context.authority.allow(&context.caller, &need(method, &scope.path));
-        may("put").is_ok() || may("delete").is_ok()
+        ["put", "delete"].iter().any(|method| self.drive.context.may(&need(method, &scope.path)))
     }
 
     /// Whether the holder of `lock` may write at `scope` now. In doubt, the lock holds.
     fn reaches(&self, lock: &Lock, scope: &Scope) -> bool {
         let Ok(key) = lock.holder.parse::<PublicKey>() else { return true };
-        let Ok((grants, now_us)) = self.drive.capsules.realm().grants_for(&key) else {
+        let Ok(holder) = self.drive.capsules.realm().grantee(&key) else {
             return true;
         };
-        lock.holder == self.caller || grants.allows(&key, &need("put", &scope.path), now_us)
+        lock.holder == self.caller || holder.may(&need("put", &scope.path))
     }
 
     /// The locks that stand in the way of a change to `scope`.

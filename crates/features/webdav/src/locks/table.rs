@@ -38,7 +38,7 @@ impl Table {
 
     pub(super) async fn read(capsules: &Arc<Capsules>, read: Freshness) -> Result<Self> {
         let table = capsules.inspect(read, |capsules, view| {
-            let (_, now_us) = capsules.realm().grants()?;
+            let now_us = capsules.realm().log_time_us();
             let revision = kv::revision(view, HEAD)?;
             let mut table = Self { revision, now_us, live: Vec::new(), expired: Vec::new() };
             for (name, stored) in kv::below(view, LOCKS)? {

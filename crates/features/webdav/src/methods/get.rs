@@ -8,6 +8,7 @@ use crate::{
 use althing_capsules::{WHOLE, download};
 use althing_protocol::Error;
 use axum::{body::Body, response::Response};
+use headers::{ContentRange, HeaderMapExt};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use std::{ops::Range, time::SystemTime};
 use tokio::sync::OwnedSemaphorePermit;
@@ -71,7 +72,6 @@ fn drop_unsafe_shortcuts(head: &mut Head, modified: SystemTime) {
 }
 
 fn granted_range(headers: &HeaderMap) -> Option<Range<u64>> {
-    let text = headers.get(header::CONTENT_RANGE)?.to_str().ok()?.strip_prefix("bytes ")?;
-    let (first, last) = text.split_once('/')?.0.split_once('-')?;
-    Some(first.parse().ok()?..last.parse::<u64>().ok()? + 1)
+    let (first, last) = headers.typed_get::<ContentRange>()?.bytes_range()?;
+    Some(first..last + 1)
 }

@@ -3,12 +3,12 @@
 use super::multistatus;
 use crate::{
     call::{Call, internal},
-    files::FileTime,
     reply::Answer,
 };
-use althing_capsules::need;
+use althing_capsules::{FileTime, need};
 use axum::response::Response;
 use http::StatusCode;
+use std::time::UNIX_EPOCH;
 use xml::escape::escape_str_attribute;
 use xmltree::Element;
 
@@ -23,10 +23,15 @@ enum Update {
     Refused,
 }
 
+fn of_date(text: &str) -> Option<FileTime> {
+    let since_epoch = httpdate::parse_http_date(text).ok()?.duration_since(UNIX_EPOCH).ok()?;
+    FileTime::from_seconds(since_epoch.as_secs().try_into().ok()?)
+}
+
 impl Update {
     fn of(action: &Element, property: &Element) -> Self {
         let text = property.get_text().unwrap_or_default();
-        let time = FileTime::from_date(text.trim()).or(FileTime::from_seconds(text.trim()));
+        let time = of_date(text.trim()).or(FileTime::parse(text.trim()));
         match (property.namespace.as_deref(), property.name.as_str()) {
             _ if action.name != "set" => Self::Refused,
             (Some(WINDOWS), "Win32LastModifiedTime") => time.map_or(Self::Ignored, Self::Time),

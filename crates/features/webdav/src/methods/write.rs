@@ -3,12 +3,13 @@
 use crate::{
     call::Call,
     edits::Beginning,
-    files::{Entry, FileTime},
+    files::Entry,
     locks::Locks,
     reply::{self, Answer, Refusal},
     request::Head,
     saves::{self, Put},
 };
+use althing_capsules::FileTime;
 use althing_capsules::{Announced, Attributes, Body, path::check_is_free};
 use althing_protocol::{Error, Result};
 use axum::response::{IntoResponse, Response};
@@ -26,7 +27,7 @@ pub(crate) async fn put(mut call: Call, body: Body) -> Answer<Response> {
     let Call { head, files, place, .. } = &call;
     // The declared type is left out, since file managers send the same one for all files.
     let mut attributes = Attributes::default();
-    let time = head.text(MTIME).and_then(FileTime::from_seconds);
+    let time = head.text(MTIME).and_then(FileTime::parse);
     attributes.metadata.extend(time.map(FileTime::field));
     let size = announced_size(head);
     let announced = Announced { size, attributes: attributes.clone(), upload: None };

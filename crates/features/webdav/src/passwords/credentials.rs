@@ -46,7 +46,7 @@ impl Password {
         PasswordId(blake3::derive_key("althing password id v1", self.0.as_bytes()).into())
     }
 
-    /// The key for which the person's key is wrapped.
+    /// The key with which the device signs.
     pub fn key(&self) -> SecretKey {
         SecretKey::from_seed(&blake3::derive_key("althing password key v1", self.0.as_bytes()))
     }

@@ -1,7 +1,7 @@
 //! Device passwords.
 //!
-//! A password has no grants of its own. It unlocks a stored copy of its person's key, so its rights are that person's
-//! at every moment. The key never leaves the node, and [`Login::confine`] limits its use to files.
+//! A password is a device of its person, with a key that is derived from it. So its rights are that person's at every
+//! moment, but only for files: [`Login::confine`] sees to that in the node, and the device's limits in the log.
 
 mod credentials;
 mod guesses;
@@ -11,6 +11,7 @@ mod people;
 mod phone;
 mod store;
 mod sweep;
+mod wrapped;
 
 pub use credentials::{Password, PasswordId};
 pub use guesses::Guesses;
@@ -19,7 +20,7 @@ pub use people::Signers;
 
 use althing_address::Address;
 use althing_capsules::{Capsules, FolderPath};
-use althing_context::{Feature, NodeContext, RunningNode};
+use althing_context::{Feature, NodeContext, RunningNode, Runs};
 use althing_operations::{Caller, Operation};
 use althing_protocol::{Error, Result, TOKEN_ROLE};
 use credentials::Credentials;
@@ -94,9 +95,14 @@ impl Passwords {
         if user != device.person || !self.signers()?.sign_in(&unlocked.key) {
             return Err(refused());
         }
+        let signer = Some(unlocked.key.public()).filter(|key| *key != unlocked.holder);
         Ok(Login {
             // `local` is named like a token too, since it has no exemptions on other members.
-            caller: Caller { key: unlocked.key.public(), name: format!("{TOKEN_ROLE}{user}") },
+            caller: Caller {
+                key: unlocked.holder,
+                name: format!("{TOKEN_ROLE}{user}"),
+                device: signer,
+            },
             device: device.name.clone(),
             camera: device.folder.as_deref().map(FolderPath::new),
             id,
@@ -122,9 +128,6 @@ impl Feature for Passwords {
     }
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
-        let node = self.node.clone();
-        node.spawn("deletes ended passwords", async move {
-            self.node.while_leader(|| sweep::run(&self)).await;
-        });
+        self.node.repeat("deletes ended passwords", Runs::OnLeader, &self, sweep::round);
     }
 }

@@ -13,8 +13,7 @@ use althing_context::records::check_name;
 use althing_operations::{
     Context, Freshness, GrantTemplate, Nothing, Operation, RequiredGrant, with,
 };
-use althing_protocol::{Error, Result};
-use althing_realm::access::is_private;
+use althing_protocol::{Error, Result, people};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 use std::sync::Arc;
@@ -66,8 +65,9 @@ async fn create(
     input: PasswordCreateInput,
 ) -> Result<PasswordCreated> {
     let person = Person::of(&passwords, &context.caller).await?;
-    let origin = origin(&passwords).await?;
     let realm = passwords.capsules.realm();
+    realm.check_upgraded("a new password")?;
+    let origin = origin(&passwords).await?;
     let _changing = passwords.changing.lock().await;
     let snapshot = passwords.store.snapshot(Freshness::Linearizable).await?;
     let own: Vec<_> =
@@ -92,15 +92,16 @@ async fn create(
         None
     };
 
-    let (grants, now_us) = realm.grants()?;
+    let privacy = realm.privacy()?;
     let change = snapshot.removing(replaced.as_slice());
     let device = Device {
         name: input.device.clone(),
         person: person.name.clone(),
         folder: folder.clone(),
-        created_us: now_us,
+        created_us: realm.log_time_us(),
     };
-    let password = passwords.store.add(change, device, &person.key).await?;
+    sign_out(&context, replaced.as_slice()).await?;
+    let password = passwords.store.add(&context, change, device).await?;
     if let Some(folder) = &folder {
         // Only now, or the old password could resume a paused backup.
         let started =
@@ -113,11 +114,16 @@ async fn create(
         user: person.name,
         password: password.in_groups(),
         url: format!("{origin}/dav{path}/"),
-        is_private: folder.as_ref().is_some_and(|it| is_private(&grants, it.as_bytes(), now_us)),
+        is_private: folder.as_ref().is_some_and(|it| privacy.is_private(it.as_bytes())),
         is_replacement: replaced.is_some(),
         advice: passwords.address.directory().failover_advice(&origin),
         folder,
     })
+}
+
+async fn sign_out(context: &Context, passwords: &[&StoredPassword]) -> Result<()> {
+    let keys = passwords.iter().filter_map(|password| password.key);
+    context.submit_each(keys.map(|key| people::sign_out(&key)).collect()).await
 }
 
 /// A name keeps its listing, in which another phone would take the old one's `IMG_0001.JPG` for its own.
@@ -147,9 +153,11 @@ async fn list(passwords: Arc<Passwords>, context: Context, _: Nothing) -> Result
     let (grants, now_us) = passwords.capsules.realm().grants()?;
     let sees_all = is_owner(&context);
     let mut listed = Vec::new();
-    for StoredPassword { holder, device, is_ended, .. } in snapshot.passwords {
+    for password in snapshot.passwords {
+        let is_live = !password.is_ended && password.can_sign(&grants, now_us);
+        let StoredPassword { holder, device, .. } = password;
         let is_own = holder == context.caller.key;
-        if !is_ended && (is_own || sees_all) && grants.names(&holder, now_us) {
+        if is_live && (is_own || sees_all) {
             listed.push(PasswordListed {
                 person: device.person,
                 device: device.name,
@@ -192,6 +200,7 @@ async fn revoke(
             "you manage no password of that device and person; `althing password list` shows them"
         }));
     };
+    sign_out(&context, &revoked).await?;
     passwords.store.commit(snapshot.removing(&revoked)).await?;
     for password in &revoked {
         let ended = passwords.capsules.revoke_phone(password.holder, &input.device).await;

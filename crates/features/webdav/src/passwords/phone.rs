@@ -7,15 +7,12 @@ use super::Passwords;
 use super::people::{Person, may};
 use crate::api::PasswordCreateInput;
 use althing_capsules::{
-    Capsules, FilePath, FolderPath, need,
+    FilePath, FolderPath, HOLDER_METHODS, need,
     path::{check_is_free, composed},
 };
-use althing_operations::{Context, Freshness, text::shell_word};
-use althing_protocol::{Error, Result, SYS, grant::NOBODY, is_prefix, sys, v1::Grant};
-use althing_realm::{GrantTable, View, access::is_private, kv};
+use althing_operations::{Context, text::shell_word};
+use althing_protocol::{Error, Result, is_prefix, v1::Grant};
 use std::collections::{BTreeMap, BTreeSet};
-
-const METHODS: [&str; 4] = ["get", "list", "put", "delete"];
 
 /// One request to set up a phone.
 pub(super) struct Setup<'a> {
@@ -67,28 +64,28 @@ impl Setup<'_> {
         if input.shared || present.is_some() {
             return Ok(folder);
         }
-        let (grants, now_us) = capsules.realm().grants()?;
+        let privacy = capsules.realm().privacy()?;
         if is_prefix(personal.as_bytes(), folder.as_bytes()) {
             // A private `/camera` is not enough, because it may have other holders.
             let read = need("get", &folder);
             let is_own =
                 |grant: &Grant| grant.covers(&read) && grant.prefix.len() >= personal.len();
-            let is_closed = grants.exclusive_grants(now_us).any(is_own);
+            let is_closed = privacy.exclusive_grants().any(is_own);
             if !is_closed {
                 self.check_rights(&personal)?;
-                self.reserve(&personal, &self.grantor(), &grants).await?;
+                self.reserve(&personal, &self.grantor()).await?;
             }
-        } else if !is_private(&grants, folder.as_bytes(), now_us) {
-            self.reserve(&folder, self.context, &grants).await?;
+        } else if !privacy.is_private(folder.as_bytes()) {
+            self.reserve(&folder, self.context).await?;
         }
         Ok(folder)
     }
 
     /// A new phone usually has the old one's photos. Only the old folder knows which of them were hidden or deleted.
     fn earlier_folder(&self, input: &PasswordCreateInput) -> Result<Option<&str>> {
-        let (grants, now_us) = self.passwords.capsules.realm().grants()?;
+        let privacy = self.passwords.capsules.realm().privacy()?;
         let fits = |folder: &&str| {
-            is_private(&grants, folder.as_bytes(), now_us) != input.shared
+            privacy.is_private(folder.as_bytes()) != input.shared
                 && self.check_rights(folder).is_ok()
         };
         let folders = self.phones.values().map(|folder| folder.trim_end_matches('/'));
@@ -104,7 +101,7 @@ impl Setup<'_> {
     }
 
     fn check_rights(&self, folder: &str) -> Result<()> {
-        if METHODS.iter().all(|method| may(self.context, method, folder)) {
+        if HOLDER_METHODS.iter().all(|method| may(self.context, method, folder)) {
             return Ok(());
         }
         Err(Error::denied(format!(
@@ -124,7 +121,7 @@ impl Setup<'_> {
         }
     }
 
-    async fn reserve(&self, folder: &str, grantor: &Context, grants: &GrantTable) -> Result<()> {
+    async fn reserve(&self, folder: &str, grantor: &Context) -> Result<()> {
         let remedy = format!(
             "name a folder that is private already, choose a shared camera folder, or {}",
             self.ask_owner(folder)
@@ -134,39 +131,13 @@ impl Setup<'_> {
                 "only an owner can make {folder} private here; {remedy}"
             )));
         }
-        let key = self.context.caller.key;
-        let holder = Grant {
-            subject: format!("key:{key}"),
-            program: SYS.into(),
-            method: METHODS.join("|"),
-            prefix: folder.into(),
-            exclusive: false,
-            // A token lives as long as its last grant, so this one must not outlast the others.
-            expires_us: grants.ends_us(&key).unwrap_or(0),
-        };
-        let is_unused = {
-            let folder = folder.to_owned();
-            let subject = holder.subject.clone();
-            self.passwords.capsules.inspect(Freshness::Linearizable, move |capsules, view| {
-                Ok(is_empty(view, &folder)?
-                    && !is_granted_to_others(capsules, view, &folder, &subject)?)
-            })
-        };
-        if !is_unused.await? {
-            return Err(Error::conflict(format!(
+        let holder = self.context.caller.key;
+        match self.passwords.capsules.reserve_if_unused(grantor, folder, holder).await? {
+            true => Ok(()),
+            false => Err(Error::conflict(format!(
                 "{folder} was not made private, because it has files or is shared with somebody; {remedy}"
-            )));
+            ))),
         }
-        let reservation =
-            Grant { subject: NOBODY.into(), exclusive: true, expires_us: 0, ..holder.clone() };
-        // The holder goes first, so that an interrupted setup can be repeated.
-        let mut steps = Vec::new();
-        if grants.own_grants(&key).all(|(_, grant)| *grant != holder) {
-            steps.push(sys::grant(&holder));
-        }
-        steps.push(sys::grant(&reservation));
-        grantor.submit_each(steps).await?;
-        grantor.authority.reach(Freshness::Linearizable).await
     }
 
     fn ask_owner(&self, folder: &str) -> String {
@@ -188,32 +159,6 @@ fn parse_folder(typed: &str) -> Result<String> {
     let path = FilePath::parse(relative)?;
     check_is_free(&path)?;
     Ok(path.into())
-}
-
-/// Counts plain keys too, and those that the caller cannot see. The folder's own marker does not count.
-fn is_empty(view: &View, folder: &str) -> Result<bool> {
-    let marker = format!("{folder}/");
-    let first = kv::first(view, &marker, format!("{marker}\0").as_bytes())?;
-    Ok(first.is_none() && kv::get(view, folder)?.is_none())
-}
-
-/// Grants at or below a private folder still apply.
-fn is_granted_to_others(
-    capsules: &Capsules,
-    view: &View,
-    folder: &str,
-    holder: &str,
-) -> Result<bool> {
-    let (with_links, now_us) = capsules.realm().grants_with_links()?;
-    let is_foreign = |grant: &Grant| {
-        is_prefix(folder.as_bytes(), &grant.prefix)
-            && grant.is_live(now_us)
-            && ![holder, NOBODY].contains(&grant.subject.as_str())
-    };
-    let stored = capsules.realm().grant_list(view)?;
-    let links = capsules.link_keys(view)?;
-    Ok(stored.iter().any(|(_, grant)| is_foreign(grant))
-        || links.iter().any(|key| with_links.own_grants(key).any(|(_, grant)| is_foreign(grant))))
 }
 
 #[cfg(test)]

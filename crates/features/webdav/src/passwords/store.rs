@@ -1,17 +1,19 @@
-//! The stored passwords. Getting a person's key out of one takes both the password and the realm keys.
+//! What the realm keeps about each password, besides its row among the devices: its user, and a phone's folder.
 
 use super::credentials::{Password, PasswordId};
-use althing_capsules::{Capsules, unwrap_key, wrap_key};
+use super::wrapped;
+use althing_capsules::Capsules;
 use althing_context::records::{self, Record};
 use althing_context::{LastRecovery, NodeContext, Transaction};
-use althing_protocol::{Error, PublicKey, Result, SecretKey};
-use althing_realm::{Freshness, View, kv};
+use althing_operations::{Context, presets::ON_KEYS};
+use althing_protocol::{Error, PublicKey, Result, SYS, SecretKey, people, v1};
+use althing_realm::{Freshness, GrantTable, View, kv};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::sync::Arc;
 
-const PREFIX: &str = "/.althing/nodes/passwords/";
+pub(super) const PREFIX: &str = "/.althing/nodes/passwords/";
 /// Rewritten with every change, so that two members cannot each give one device a password.
 const GUARD: &str = "/.althing/nodes/passwords";
 const UNLOCKED_MAX: usize = 4_096;
@@ -27,11 +29,37 @@ pub(super) struct Device {
     pub(super) created_us: u64,
 }
 
+impl Device {
+    /// The instruction that lets `key` sign for `person`, but only for files.
+    pub(super) fn admission(&self, key: &SecretKey, person: &PublicKey) -> v1::Instruction {
+        let files = v1::Grant {
+            program: SYS.into(),
+            method: ON_KEYS.join("|"),
+            prefix: self.folder.clone().unwrap_or_default().into(),
+            ..v1::Grant::default()
+        };
+        let device = v1::DeviceAdd::new(key, person, &self.name);
+        people::add_device(&v1::DeviceAdd { limits: vec![files], ..device })
+    }
+}
+
 #[derive(Serialize, Deserialize)]
-struct PasswordRecord {
-    device: Device,
-    holder: String,
-    wrapped_key: String,
+pub(super) struct PasswordRecord {
+    pub(super) device: Device,
+    /// The person's public key.
+    pub(super) holder: String,
+    #[serde(flatten)]
+    pub(super) signer: Signer,
+}
+
+/// The key with which a password signs.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Signer {
+    /// Its own public key.
+    Key(String),
+    /// See [`wrapped`].
+    WrappedKey(String),
 }
 
 impl Record for PasswordRecord {
@@ -43,9 +71,19 @@ pub(super) struct StoredPassword {
     path: String,
     /// The person's key.
     pub(super) holder: PublicKey,
+    /// The password's own key.
+    pub(super) key: Option<PublicKey>,
     pub(super) device: Device,
     /// Whether a restore or a recovery has ended it. The record stays, to tell the device why it is refused.
     pub(super) is_ended: bool,
+}
+
+impl StoredPassword {
+    /// Whether neither its person nor its key has ended.
+    pub(super) fn can_sign(&self, grants: &GrantTable, now_us: u64) -> bool {
+        grants.names(&self.holder, now_us)
+            && grants.is_signed_in(&self.key.unwrap_or(self.holder), now_us)
+    }
 }
 
 /// All readable passwords at one moment.
@@ -65,13 +103,14 @@ impl Snapshot {
 
 pub(super) struct Unlocked {
     pub(super) device: Device,
+    pub(super) holder: PublicKey,
     pub(super) key: SecretKey,
 }
 
 pub(super) struct Store {
-    node: NodeContext,
+    pub(super) node: NodeContext,
     capsules: Arc<Capsules>,
-    /// A record never changes, so an entry is valid for as long as its record exists.
+    /// An entry is valid for as long as its record exists.
     unlocked: Mutex<HashMap<PasswordId, Arc<Unlocked>>>,
 }
 
@@ -91,21 +130,23 @@ impl Store {
             self.unlocked.lock().remove(&id);
             return Ok(None);
         }
-        if let Some(known) = self.unlocked.lock().get(&id) {
-            return Ok(Some(Arc::clone(known)));
+        let known = self.unlocked.lock().get(&id).cloned();
+        if let Some(known) = known.filter(|it| it.key.public() != it.holder) {
+            return Ok(Some(known));
         }
         let record = self
             .capsules
             .inspect(Freshness::Local, move |capsules, view| read(capsules, view, &path_of(id)));
-        let Some(record) = record.await? else { return Ok(None) };
-        let Some(seed) = unwrap_key(&password.key(), PREFIX.as_bytes(), &record.wrapped_key) else {
-            return Ok(None);
-        };
+        let Some(mut record) = record.await? else { return Ok(None) };
         // A phone is paused by its camera folder instead, because it needs another remedy.
         if record.device.folder.is_none() {
             self.node.read(Freshness::Local, move |view| check_is_not_restored(view, id)).await?;
         }
-        let found = Arc::new(Unlocked { device: record.device, key: SecretKey::from_seed(&seed) });
+        let Some(key) = wrapped::signing_key(self, password, &mut record).await? else {
+            return Ok(None);
+        };
+        let holder = record.holder.parse()?;
+        let found = Arc::new(Unlocked { device: record.device, holder, key });
         let mut unlocked = self.unlocked.lock();
         if unlocked.len() >= UNLOCKED_MAX {
             unlocked.clear();
@@ -120,10 +161,17 @@ impl Store {
             let mut passwords = Vec::new();
             for name in records::names(view, PREFIX, usize::MAX)? {
                 let path = format!("{PREFIX}{name}");
-                if let Some(PasswordRecord { device, holder, .. }) = read(capsules, view, &path)? {
+                if let Some(PasswordRecord { device, holder, signer }) =
+                    read(capsules, view, &path)?
+                {
                     let is_ended = recovery.follows(kv::revision(view, &path)?);
+                    let key = match signer {
+                        Signer::Key(key) => Some(key.parse()?),
+                        Signer::WrappedKey(_) => None,
+                    };
                     passwords.push(StoredPassword {
                         path,
+                        key,
                         holder: holder.parse()?,
                         device,
                         is_ended,
@@ -135,21 +183,35 @@ impl Store {
         snapshot.await
     }
 
-    /// Commits `change` together with a new password, which unlocks `key`.
+    /// Makes a password for the caller, and commits `change` together with its record.
     pub(super) async fn add(
         &self,
+        context: &Context,
         change: Transaction,
         device: Device,
-        key: &SecretKey,
     ) -> Result<Password> {
         let password = Password::generate();
-        let wrapped_key = wrap_key(&password.key().public(), PREFIX.as_bytes(), &key.seed())?
-            .ok_or_else(|| Error::internal("the new password has a weak key; try again"))?;
-        let record = PasswordRecord { device, holder: key.public().to_string(), wrapped_key };
-        let path = path_of(password.id());
-        let sealed = self.capsules.seal_bytes(&path, &records::encode(&record)?).await?;
-        self.commit(change.put(&path, sealed)).await?;
+        let (key, person) = (password.key(), context.caller.key);
+        context.submit_each(vec![device.admission(&key, &person)]).await?;
+        let signer = Signer::Key(key.public().to_string());
+        let record = PasswordRecord { device, holder: person.to_string(), signer };
+        if let Err(error) = self.write(change, password.id(), &record).await {
+            // Nobody has the password, but its device would take a place for good.
+            let _ = context.submit_each(vec![people::sign_out(&key.public())]).await;
+            return Err(error);
+        }
         Ok(password)
+    }
+
+    pub(super) async fn write(
+        &self,
+        change: Transaction,
+        id: PasswordId,
+        record: &PasswordRecord,
+    ) -> Result<()> {
+        let path = path_of(id);
+        let sealed = self.capsules.seal_bytes(&path, &records::encode(record)?).await?;
+        self.commit(change.put(&path, sealed)).await
     }
 
     pub(super) async fn commit(&self, change: Transaction) -> Result<()> {
@@ -173,7 +235,7 @@ fn check_is_not_restored(view: &View, id: PasswordId) -> Result<()> {
     Ok(())
 }
 
-fn path_of(id: PasswordId) -> String {
+pub(super) fn path_of(id: PasswordId) -> String {
     format!("{PREFIX}{}", id.0)
 }
 

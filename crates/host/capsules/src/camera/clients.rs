@@ -68,7 +68,6 @@ impl Identity {
 
 /// A phone or another sync client of a camera folder.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct CameraClient {
     /// `PERSON/DEVICE` for a phone, or the name of an S3 token.
     pub device: String,

@@ -4,7 +4,7 @@ use super::{SyncClient, contents::is_transient, folders::Memory, sealed};
 use crate::{Capsules, Change, Found, access::may};
 use althing_context::records::Record;
 use althing_protocol::Result;
-use althing_realm::{Freshness, access::is_private};
+use althing_realm::Freshness;
 use futures::FutureExt;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -89,7 +89,7 @@ impl Memory<'_> {
     }
 
     pub(super) fn is_private(&self, path: &str) -> Result<bool> {
-        let (grants, now_us) = self.capsules.realm.grants()?;
-        Ok(is_private(&grants, path.as_bytes(), now_us))
+        let privacy = self.capsules.realm.privacy()?;
+        Ok(privacy.is_private(path.as_bytes()))
     }
 }

@@ -55,7 +55,6 @@ pub struct Delivery {
 
 /// What became of an upload.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Delivered {
     /// Set if a camera folder did not store the upload, because it has received it before.
     #[serde(default, skip_serializing_if = "Option::is_none")]

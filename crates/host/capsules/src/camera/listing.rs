@@ -70,7 +70,6 @@ pub enum Listed<T> {
 }
 
 /// One page of a sync client's listing. It may be empty although another follows.
-#[non_exhaustive]
 pub struct SyncPage<T> {
     /// The items by path.
     pub items: BTreeMap<String, Listed<T>>,

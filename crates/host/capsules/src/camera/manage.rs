@@ -11,7 +11,7 @@ use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result, limits::TXN_OPS_MAX};
 use althing_realm::{
     Freshness,
-    access::{ReadCheck, Visible, is_private},
+    access::{ReadCheck, Visible},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -19,7 +19,6 @@ use std::{collections::BTreeSet, sync::Arc};
 
 /// A folder that remembers what it has received.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct CameraFolder {
     /// The path, with a trailing slash.
     pub folder: String,
@@ -42,16 +41,9 @@ impl Capsules {
     /// Makes `folder` a camera folder, which remembers its present files too. Can be repeated. Checks no grants.
     ///
     /// # Errors
-    /// `invalid` for the root, a reserved path or a mount; `exhausted` if there are too many; `conflict` beside an older
-    /// member.
+    /// `invalid` for the root, a reserved path or a mount; `exhausted` if there are too many.
     pub async fn add_camera_folder(self: &Arc<Self>, folder: &FolderPath) -> Result<()> {
         path::check_is_free(&FilePath::parse(folder)?)?;
-        let cameras = self.cameras(&self.realm.local_view())?;
-        if cameras.of(folder).is_none_or(|camera| camera.folder != **folder) {
-            for member in self.realm.semantics_of_members().await? {
-                check_is_upgraded(member.id, member.votes, member.version.as_deref())?;
-            }
-        }
         let added = folder.clone();
         self.edit_cameras(move |memory, folders| {
             let camera = memory.new_camera(&added)?;
@@ -149,20 +141,6 @@ pub(super) fn no_camera_folder(folder: &FolderPath) -> Error {
     Error::not_found(format!("{folder} is not a camera folder; `althing camera list` shows them"))
 }
 
-/// A silent learner passes, since it may be a laptop that is off for weeks.
-fn check_is_upgraded(member: u64, votes: bool, version: Option<&str>) -> Result<()> {
-    let obstacle = match version.and_then(|version| version.split('+').next()) {
-        Some("0.1.0" | "0.1.1") => {
-            "runs an older release, which lets a sync delete photos; upgrade it first"
-        }
-        None if votes => {
-            "is not responding, and may run an older release; start or remove it first"
-        }
-        _ => return Ok(()),
-    };
-    Err(Error::conflict(format!("the camera folder was not made: member {member} {obstacle}")))
-}
-
 fn add_within_limit(folders: &mut Vec<Camera>, camera: Camera) -> Result<()> {
     if folders.iter().any(|it| it.id == camera.id) {
         return Ok(());
@@ -183,10 +161,10 @@ impl Memory<'_> {
                 "{folder} is managed by a program, so it cannot be a camera folder; choose another folder"
             )));
         }
-        let (grants, now_us) = self.capsules.realm.grants()?;
-        let except: BTreeSet<_> = grants
-            .exclusive_grants(now_us)
-            .filter(|it| it.prefix.len() > folder.len() && is_private(&grants, &it.prefix, now_us))
+        let privacy = self.capsules.realm.privacy()?;
+        let except: BTreeSet<_> = privacy
+            .exclusive_grants()
+            .filter(|it| it.prefix.len() > folder.len() && privacy.is_private(&it.prefix))
             .map(|grant| String::from_utf8_lossy(&grant.prefix).into_owned())
             .filter(|private| folder.contains(private))
             .collect();
@@ -202,14 +180,6 @@ impl Memory<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn an_older_member_or_a_silent_voter_prevents_a_camera_folder() {
-        assert!(check_is_upgraded(2, false, Some("0.1.1+5662a800")).is_err());
-        assert!(check_is_upgraded(2, true, None).is_err());
-        check_is_upgraded(2, false, None).unwrap();
-        check_is_upgraded(2, true, Some(env!("CARGO_PKG_VERSION"))).unwrap();
-    }
 
     #[test]
     fn only_new_folders_count_towards_the_limit() {

@@ -23,7 +23,6 @@ pub enum Seen {
 }
 
 /// A sync client's upload.
-#[non_exhaustive]
 pub struct Sent {
     /// The upload as it was sent. It has a `hash` and a `result`, but no UUID or revision.
     pub capsule: Capsule,

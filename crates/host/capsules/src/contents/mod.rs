@@ -19,6 +19,7 @@ mod write;
 pub use sources::Outside;
 
 use crate::{Capsules, Options, keys::Known, store::Disk};
+use althing_context::Runs;
 use althing_machine::capsules::{Capsule, NewCapsule, Reader, Writer};
 use althing_peers::Pipe;
 use althing_protocol::{Error, Result, SecretKey};
@@ -79,8 +80,14 @@ impl Supplier {
     /// Connects the supplier to the store, and runs background cleanup until `capsules` stops.
     pub fn attach(self: &Arc<Self>, capsules: &Arc<Capsules>) {
         self.capsules.get_or_init(|| Arc::downgrade(capsules));
-        let sweep = sweep::run(Arc::clone(self), Arc::clone(&capsules.realm));
-        capsules.tasks.0.spawn("deleting the capsules of old entries", sweep);
+        let realm = Arc::clone(&capsules.realm);
+        let sweeper = move |supplier| sweep::Sweeper::new(supplier, Arc::clone(&realm));
+        capsules.tasks.0.work(
+            "deleting the capsules of old entries",
+            Runs::Everywhere,
+            self,
+            sweeper,
+        );
     }
 
     /// Returns the capsule service. Fails on observers, which have no store or keyring.

@@ -4,10 +4,11 @@ use super::{
     Supplier,
     folder::{GRACE, Need},
 };
+use althing_context::{Wake, Worker};
 use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, blocking_with};
 use std::{sync::Arc, time::Duration};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 /// How often to check whether the log was truncated.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -15,26 +16,33 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const PAUSE_FACTOR: u32 = 20;
 
 /// Sweeps only when the log is truncated or a grace period ends, so an idle node reads no directories.
-pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
-    let mut swept_to = None;
-    let mut due = None;
-    loop {
-        sleep(POLL_INTERVAL).await;
-        let Ok(first_kept) = realm.first_kept() else { continue };
+pub(super) struct Sweeper {
+    supplier: Arc<Supplier>,
+    realm: Arc<Realm>,
+    swept_to: Option<u64>,
+    due: Option<Instant>,
+}
+
+impl Sweeper {
+    pub(super) fn new(supplier: Arc<Supplier>, realm: Arc<Realm>) -> Self {
+        Self { supplier, realm, swept_to: None, due: None }
+    }
+}
+
+impl Worker for Sweeper {
+    async fn round(&mut self) -> Result<Wake> {
+        let first_kept = self.realm.first_kept()?;
         let begun = Instant::now();
-        if due.is_none() && supplier.stock.take_news() {
-            due = Some(begun + GRACE);
+        if self.due.is_none() && self.supplier.stock.take_news() {
+            self.due = Some(begun + GRACE);
         }
-        if swept_to == Some(first_kept) && due.is_none_or(|due| due > begun) {
-            continue;
+        if self.swept_to == Some(first_kept) && self.due.is_none_or(|due| due > begun) {
+            return Ok(Wake::Poll(POLL_INTERVAL));
         }
-        let has_more = sweep(&supplier, &realm, first_kept).await.unwrap_or_else(|error| {
-            tracing::debug!(%error, "deleting the capsules of old entries");
-            althing_context::note_error(&error);
-            true
-        });
-        (swept_to, due) = (Some(first_kept), has_more.then(|| Instant::now() + GRACE));
-        sleep(GRACE.min(begun.elapsed() * PAUSE_FACTOR)).await;
+        let has_more = sweep(&self.supplier, &self.realm, first_kept).await?;
+        self.swept_to = Some(first_kept);
+        self.due = has_more.then(|| Instant::now() + GRACE);
+        Ok(Wake::After(POLL_INTERVAL + GRACE.min(begun.elapsed() * PAUSE_FACTOR)))
     }
 }
 

@@ -86,13 +86,7 @@ impl Keyring {
         // If another node creates the key concurrently, the second iteration picks it up.
         for _ in 0..2 {
             let view = self.realm.view(Freshness::Linearizable).await?;
-            let missing = access::missing_grants(&self.realm, &self.node.public());
-            if !missing.is_empty() {
-                let commands = missing.join(" && ");
-                return Err(Error::denied(format!(
-                    "capsules: this realm is missing the grants for them; run: {commands}"
-                )));
-            }
+            access::check_reserved(&self.realm)?;
             let reader = reader.clone();
             let reader =
                 move |this: &Self| this.get(&view)?.map(|keys| reader(view, keys)).transpose();

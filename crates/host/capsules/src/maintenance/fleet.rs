@@ -64,16 +64,18 @@ pub(crate) struct Fleet {
     pub(super) willing: Vec<u64>,
     /// The members that are expected to be offline often.
     pub(super) often_off: Vec<u64>,
-    /// Members running a release that does not support placement by free space.
-    pub(super) older: Vec<u64>,
+    /// The keepers that cannot report their free space, because they have too many labels.
+    pub(super) unmeasured: Vec<u64>,
     pub(super) roster: Roster,
 }
 
 impl Fleet {
     /// Builds the fleet from `members` and the stored roster. Blocks.
     pub(super) fn read(view: &View, members: &[v1::Member]) -> Result<Self> {
-        let Placement { members, willing, often_off, older } = Placement::of(members);
-        Ok(Self { members, willing, often_off, older, roster: Roster::get(view)?.0 })
+        let unmeasured = members.iter().filter(|it| offers(it) && space::cannot_report(it));
+        let unmeasured = unmeasured.map(|member| member.id).collect();
+        let Placement { members, willing, often_off } = Placement::of(members);
+        Ok(Self { members, willing, often_off, unmeasured, roster: Roster::get(view)?.0 })
     }
 
     /// Returns `layout`, or else the implicit layout: the first keepers that are not absent.
@@ -99,7 +101,11 @@ impl Fleet {
 
     /// The members that get copies by default.
     pub(super) fn keepers(&self) -> Vec<u64> {
-        if self.is_upgraded() { self.willing.clone() } else { self.resolve(None).members }
+        if self.held_back_by().is_none() {
+            self.willing.clone()
+        } else {
+            self.resolve(None).members
+        }
     }
 
     pub(super) fn sleeps(&self, member: u64) -> bool {
@@ -111,14 +117,14 @@ impl Fleet {
         shape.copies.is_some_and(|copies| layout.members.len() < copies.min(self.default_copies()))
     }
 
-    /// Returns whether all live members support placement by free space. An older leader would undo such placements.
-    pub(super) fn is_upgraded(&self) -> bool {
-        !self.older.iter().any(|member| self.is_there(*member))
+    /// Returns a keeper whose unknown free space confines new capsules to the first keepers.
+    pub(super) fn held_back_by(&self) -> Option<u64> {
+        self.unmeasured.iter().copied().find(|member| self.is_there(*member))
     }
 
-    /// Returns whether GC may skip `member`. Older releases only check for being skipped if marked as often off.
+    /// Returns whether GC may skip `member` if it does not answer.
     pub(crate) fn may_pass_over(&self, member: u64) -> bool {
-        self.often_off.contains(&member) || !(self.is_there(member) || self.older.contains(&member))
+        self.often_off.contains(&member) || !self.is_there(member)
     }
 
     /// Returns false if `member` is leaving, has left, or no longer offers storage.
@@ -188,14 +194,13 @@ impl Records {
         if self.index().census.is_empty() {
             return Ok(());
         }
-        let mark = self.change_roster(move |roster| {
+        self.change_roster(move |roster| {
             let until_us = roster.leaving.entry(member).or_default();
             if *until_us < now_us() + LEAVING_US / 2 {
                 *until_us = now_us() + LEAVING_US;
             }
-        });
-        // Released CLIs interpret a conflict as a node that cannot drain, and would remove the member.
-        mark.await.map_err(|error| Error::unavailable(error.message))
+        })
+        .await
     }
 
     /// Clears the leaving status, so that `member` can receive data again immediately.

@@ -137,7 +137,8 @@ pub struct Drained {
     pub homeless: u64,
     /// The health of all capsules.
     pub health: Health,
-    /// Whether this node rejects member removals that would lose files. Older releases do not.
+    /// Always true: this node rejects member removals that would lose files.
+    // The command line of the previous release removes no keeper without it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_guarded: bool,
 }

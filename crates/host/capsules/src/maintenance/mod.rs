@@ -64,11 +64,13 @@ use crate::{
     tasks::Tasks,
     trash::Trash,
 };
+use althing_context::{Runs, Wake};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking};
 use balance::Balancer;
 use collect::Collector;
 use fleet::Fleet;
+use futures::{FutureExt as _, future::OptionFuture};
 use parking_lot::Mutex;
 use reads::ReadCounts;
 use repair::Repair;
@@ -76,12 +78,10 @@ use review::Reviewer;
 use space::DiskWatch;
 use std::{path::PathBuf, sync::Arc, time::Duration};
 use surplus::Surplus;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep_until};
 
 /// Interval for polling for new work.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Maximum backoff after failures, as a multiple of the normal interval.
-const BACKOFF_MAX: u32 = 16;
 /// Poll interval for infrequent tasks.
 const SLOW_POLL_INTERVAL: Duration = Duration::from_secs(5);
 const SCHEDULE_POLL_INTERVAL: Duration = Duration::from_secs(60);
@@ -162,7 +162,7 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(tasks, capsules, "filling the trash", POLL_INTERVAL, |this| async move {
         if this.realm.leads() { this.trash.fill(Freshness::Local).await } else { Ok(()) }
     });
-    // The leader may have an older binary, so the other nodes fill the trash too, at a slower pace.
+    // A node forgets dropped records only as it fills the trash, so the others do that too, at a slower pace.
     repeat(
         tasks,
         capsules,
@@ -216,30 +216,18 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     });
 }
 
-fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send>(
+/// Repeats `round` on every node. The first one waits for `pause` too, since a node that starts has enough to do.
+fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send + 'static>(
     tasks: &Tasks,
     part: &Arc<P>,
     work: &'static str,
     pause: Duration,
-    round: impl Fn(Arc<P>) -> F + Send + 'static,
+    round: impl Fn(Arc<P>) -> F + Send + Sync + 'static,
 ) {
-    let this = Arc::clone(part);
-    tasks.0.spawn(work, async move {
-        let mut backoff = 1;
-        loop {
-            sleep(pause * backoff).await;
-            let Err(error) = round(Arc::clone(&this)).await else {
-                backoff = 1;
-                continue;
-            };
-            althing_context::note_error(&error);
-            // Elections cause a failure or two, so only log persistent faults, and only once.
-            if backoff == 8 {
-                let reason = error.message;
-                tracing::warn!(reason, "capsules: {work} failed; the node will keep trying");
-            }
-            backoff = BACKOFF_MAX.min(backoff * 2);
-        }
+    let first = Instant::now() + pause;
+    tasks.0.repeat(work, Runs::Everywhere, part, move |part| {
+        let round = (Instant::now() >= first).then(|| round(part));
+        OptionFuture::from(round).map(move |done| done.transpose().map(|_| Wake::Poll(pause)))
     });
 }
 

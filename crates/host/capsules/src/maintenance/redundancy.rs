@@ -21,7 +21,7 @@ pub struct Holding {
     pub damaged: u64,
     /// Whether the member has space for new chunks.
     pub has_room: bool,
-    /// Free bytes, or `u64::MAX` if unlimited. None for an older node or a missing disk.
+    /// Free bytes, or `u64::MAX` if unlimited. None if the disk is missing.
     #[serde(default)]
     pub room_bytes: Option<u64>,
     /// Bytes assigned to the member that it lacks the space to store.
@@ -140,11 +140,9 @@ impl Redundancy {
         (!free.is_empty()).then_some(Capacity { balanced_bytes, ..now })
     }
 
-    /// Returns a member whose old release prevents the realm from using all its keepers.
+    /// Returns a member whose unknown free space prevents the realm from using all its keepers.
     pub fn held_back_by(&self) -> Option<u64> {
-        let fleet = &self.fleet;
-        let older = fleet.older.iter().copied().find(|id| fleet.is_there(*id));
-        older.filter(|_| fleet.willing.len() > COPIES_MAX)
+        self.fleet.held_back_by().filter(|_| self.fleet.willing.len() > COPIES_MAX)
     }
 
     /// Estimates the effect of permanently losing the `absent` members. `answering` maps responding members to their
@@ -161,11 +159,9 @@ impl Redundancy {
         }
         case.correct_by_repair(&mut exposure);
 
-        let Fleet { members, willing, often_off, older, .. } = self.fleet.clone();
-        // Puts on older nodes do not use substitutes.
-        let takers = if self.fleet.is_upgraded() { willing.len() } else { COPIES_MAX };
-        let takers = case.takers(&willing[..willing.len().min(takers)]);
-        let placement = Placement { willing, members, older, often_off };
+        let Fleet { members, willing, often_off, .. } = self.fleet.clone();
+        let takers = case.takers(&willing);
+        let placement = Placement { willing, members, often_off };
         // Do not report failing puts until at least one member has published its storage label.
         exposure.refuses_puts = !placement.members.is_empty()
             && takers < placement.copies_needed(|id| !case.answers(id), |id| !case.has_room(id));
@@ -173,8 +169,7 @@ impl Redundancy {
         let layouts = placed.filter_map(|(shape, _)| shape.layout.as_ref());
         // A decision that needs more members than the realm has falls back to the default.
         let mut followed = layouts.filter(|layout| layout.members.len() <= self.candidates);
-        exposure.refuses_placed_puts =
-            followed.any(|layout| case.takers(&placement.willing) < takers_needed(layout));
+        exposure.refuses_placed_puts = followed.any(|layout| takers < takers_needed(layout));
         exposure
     }
 }

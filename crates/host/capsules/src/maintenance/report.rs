@@ -61,7 +61,7 @@ pub struct Report {
     pub cache_bytes: u64,
     /// Free space on the disk, in bytes. Null if the system does not report it.
     pub free_bytes: Option<u64>,
-    /// The size of the disk, in bytes. Absent if the system does not report it, or the node is older.
+    /// The size of the disk, in bytes. Absent if the system does not report it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk_bytes: Option<u64>,
     /// Whether the disk is too full for new chunks.

@@ -38,10 +38,7 @@ impl Records {
 impl Rooms {
     /// Returns whether new capsules need an explicit layout, instead of defaulting to the first keepers.
     pub(crate) fn has_choice(&self) -> bool {
-        self.fleet.willing.len() > COPIES_MAX
-            && self.fleet.is_upgraded()
-            && self.are_reported
-            && !self.free.is_empty()
+        self.fleet.willing.len() > COPIES_MAX && self.are_reported && !self.free.is_empty()
     }
 
     /// Chooses a new capsule's layout. If too few keepers have enough space, falls back to those with the most.

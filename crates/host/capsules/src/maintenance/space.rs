@@ -6,7 +6,7 @@ use crate::{
     records::Records,
     store::{Disk, Placement, Store},
 };
-use althing_protocol::{Result, v1};
+use althing_protocol::{Result, limits::LABELS_MAX, v1};
 use althing_realm::blocking;
 use parking_lot::Mutex;
 use std::{fs, sync::Arc, time::SystemTime};
@@ -38,6 +38,11 @@ fn step(free: u64, said: Option<u64>, size: u64) -> u64 {
 /// Returns the free space last reported by `member`.
 pub(super) fn reported(member: &v1::Member) -> Option<u64> {
     member.labels.iter().find(|label| label.name == LABEL)?.value.parse().ok()
+}
+
+/// Whether the other labels of `member` leave no room for its free space.
+pub(super) fn cannot_report(member: &v1::Member) -> bool {
+    member.labels.len() >= LABELS_MAX && reported(member).is_none()
 }
 
 impl Options {

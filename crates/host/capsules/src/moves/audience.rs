@@ -14,7 +14,7 @@ use althing_protocol::{
     is_prefix,
     v1::Grant,
 };
-use althing_realm::{GrantTable, Realm, View, access::is_private};
+use althing_realm::{GrantTable, Realm, View, access::Privacy};
 use althing_transforms::Trigger;
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
@@ -22,18 +22,8 @@ use std::{
 };
 
 /// Whether a move from `from` to `to` hides a file, from other people or in a hidden folder.
-pub(crate) fn hides(table: &GrantTable, from: &str, to: &str, now_us: u64) -> bool {
-    shuts_out(table, from, to, now_us) || hidden_folder::is_entered(table, from, to, now_us)
-}
-
-/// Whether `to` is private, and either `from` is not, or it has a reader that `to` lacks.
-pub(super) fn shuts_out(table: &GrantTable, from: &str, to: &str, now_us: u64) -> bool {
-    let loses_access = |subject: Subject<'_>| {
-        let reads = |path: &str| table.allows(subject, &need("get", path), now_us);
-        reads(from) && !reads(to)
-    };
-    is_private(table, to.as_bytes(), now_us)
-        && (!is_private(table, from.as_bytes(), now_us) || table.subjects().any(loses_access))
+pub(crate) fn hides(privacy: &Privacy, from: &str, to: &str) -> bool {
+    privacy.shuts_out(from, to) || hidden_folder::is_entered(privacy, from, to)
 }
 
 /// A snapshot of the grants and links that decide who reads files.
@@ -74,7 +64,7 @@ impl Audiences {
         // `sys` holds the reservations, and the marks of folders that were private once.
         let subjects = table.subjects().chain([Subject::Program(SYS)]);
         let held = subjects.flat_map(|it| table.live_grants(it, now_us)).map(|(_, grant)| grant);
-        let hidden = Vec::from_iter(hidden_folder::reservations(&table, now_us));
+        let hidden = Vec::from_iter(hidden_folder::reservations(&Privacy::of(&table, now_us)));
         for grant in held.chain(table.exclusive_grants(now_us)).chain(&hidden) {
             if ["get", "list", GET_RAW, OPENED].iter().any(|method| grant.is_for(SYS, method)) {
                 by_prefix.entry(grant.prefix.clone()).or_default().push(grant.clone());
@@ -118,10 +108,11 @@ impl Audiences {
 
     /// Whether any of `transfers` [`hides`] its file.
     pub(super) fn hides_any(&self, transfers: &[Transfer]) -> bool {
+        let privacy = Privacy::of(&self.table, self.now_us);
         let mut compared = HashSet::new();
         transfers.iter().any(|Transfer { source, to }| {
             compared.insert([self.innermost_grant(&source.path), self.innermost_grant(to)])
-                && hides(&self.table, &source.path, to, self.now_us)
+                && hides(&privacy, &source.path, to)
         })
     }
 

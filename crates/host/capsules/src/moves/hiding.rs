@@ -4,15 +4,12 @@
 //! A client that moves a folder file by file will ask for those companions later. Such a request succeeds if the file
 //! is where the client wants it.
 
-use super::{
-    CompanionFinder, Route, audience::shuts_out, copies::may_write, hides,
-    recent::RecentDestinations,
-};
+use super::{CompanionFinder, Route, copies::may_write, hides, recent::RecentDestinations};
 use crate::{Capsules, Change, FilePath, Found, access::may, path};
 use althing_media_kinds::MediaKind;
 use althing_operations::{Context, text::shell_word};
 use althing_protocol::{Error, PublicKey, Result, SYS, limits::TXN_OPS_MAX};
-use althing_realm::{Freshness, access::is_private, kv};
+use althing_realm::{Freshness, kv};
 use futures::{FutureExt, future::BoxFuture};
 use parking_lot::Mutex;
 use std::{collections::HashMap, sync::Arc};
@@ -52,7 +49,6 @@ pub struct FileMove {
 }
 
 /// A change that also moves a photo's companions.
-#[non_exhaustive]
 pub struct Accompanied {
     /// The whole change.
     pub change: Change,
@@ -132,23 +128,20 @@ impl Capsules {
     }
 
     pub(crate) fn has_private_folders(&self) -> Result<bool> {
-        let (grants, now_us) = self.realm.grants()?;
-        Ok(grants
-            .exclusive_grants(now_us)
-            .any(|it| it.is_for(SYS, "get") || it.is_for(SYS, "list")))
+        let privacy = self.realm.privacy()?;
+        Ok(privacy.exclusive_grants().any(|it| it.is_for(SYS, "get") || it.is_for(SYS, "list")))
     }
 
     pub(super) fn would_hide(&self, from: &str, to: &str) -> Result<bool> {
-        let (grants, now_us) = self.realm.grants()?;
-        Ok(hides(&grants, from, to, now_us))
+        let privacy = self.realm.privacy()?;
+        Ok(hides(&privacy, from, to))
     }
 
     /// Whether the file at `path` would give away a photo that is hidden at `to`. A file in somebody else's private
     /// folder is theirs, and the caller must not learn of it.
     pub(super) fn gives_away(&self, context: &Context, path: &str, to: &str) -> Result<bool> {
-        let (grants, now_us) = self.realm.grants()?;
-        let is_closed = is_private(&grants, path.as_bytes(), now_us) && !may(context, "get", path);
-        Ok(!is_closed && hides(&grants, path, to, now_us))
+        let privacy = self.realm.privacy()?;
+        Ok(!privacy.is_closed(context, path) && hides(&privacy, path, to))
     }
 
     /// Refuses to hide a photo, or a folder of photos, while previews that cannot follow may show it.
@@ -158,10 +151,10 @@ impl Capsules {
         Route { from, to }: &Route,
     ) -> Result<()> {
         let Some(finder) = self.finder() else { return Ok(()) };
-        let (grants, now_us) = self.realm.grants()?;
+        let privacy = self.realm.privacy()?;
         for cache in finder.preview_caches(from) {
             // Timelines and links leave caches out anyway, so only other people could find the photo there.
-            if !shuts_out(&grants, &cache, to, now_us) || !self.gives_away(context, &cache, to)? {
+            if !privacy.shuts_out(&cache, to) || !self.gives_away(context, &cache, to)? {
                 continue;
             }
             let files = self.paths_starting_with(context, &cache).await?;

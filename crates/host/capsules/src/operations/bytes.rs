@@ -23,6 +23,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &ReadInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, read),
         )
+        .paths(&["path"])
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::local_action(
             "action:capsule.append.v1",
@@ -32,6 +33,8 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |_: &AppendInput| Ok(None::<RequiredGrant>),
             with(capsules, append),
         )
+        .works_alone()
+        .paths(&["path"])
         .example(json!({"path": "/notes/a.txt", "upload": "first", "data_base64": "aGk="})),
     ]
 }

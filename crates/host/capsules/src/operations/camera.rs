@@ -31,7 +31,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             Requirement::of(Quantifier::All, SYS, &MANAGES).at_input("folder"),
             writes,
             with(capsules, add),
-        )
+        ).paths(&["folder"])
         .example(json!({"folder": "/photos/camera"})),
         Operation::local_action(
             api::CAMERA_REMOVE,
@@ -39,7 +39,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             Requirement::of(Quantifier::All, SYS, &MANAGES).at_input("folder"),
             writes,
             with(capsules, remove),
-        )
+        ).paths(&["folder"])
         .example(json!({"folder": "/photos/camera"})),
         Operation::local_action(
             api::CAMERA_RESEND,
@@ -47,7 +47,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             Requirement::of(Quantifier::All, SYS, &MANAGES).at_input("folder"),
             writes,
             with(capsules, resend),
-        )
+        ).paths(&["folder"])
         .example(json!({"folder": "/photos/camera"})),
         Operation::query(
             api::CAMERA_LIST,
@@ -62,7 +62,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("get").at("path"),
             |input: &CameraCheckInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, check),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/camera/a.jpg", "hash": "ab".repeat(32)})),
         Operation::local_action(
             api::CAMERA_PUT,
@@ -70,7 +70,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("put").at("path"),
             |input: &CameraPutInput| Ok(write_need(&rooted(&input.path), input.sign)),
             with(capsules, put),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/camera/a.jpg", "upload": "first", "size": 1024})),
         Operation::local_action(
             api::CAMERA_DISMISS,

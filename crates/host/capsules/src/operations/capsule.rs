@@ -9,7 +9,7 @@ use crate::{
     limits::PATHS_SHOWN_MAX,
     path::rooted,
 };
-use althing_operations::{Context, Nothing, Operation, RequiredGrant};
+use althing_operations::{Context, Nothing, Operation, Paths, RequiredGrant};
 use althing_protocol::{Cause, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,7 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &StatInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, stat),
         )
+        .paths(&["path"])
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
             api::CAPSULE_LIST,
@@ -34,6 +35,11 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |_: &ListInput| Ok(None::<RequiredGrant>),
             with(capsules, list),
         )
+        .paths(Paths::of(&["prefix"]).resumed_at("after").echoed_in(&[
+            "capsules.path",
+            "folders",
+            "next",
+        ]))
         .example(json!({"prefix": "/photos/"})),
         Operation::query(
             "query:capsule.upload.v1",
@@ -42,6 +48,7 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &UploadInput| Ok(write_need(&rooted(&input.path), input.sign)),
             with(capsules, upload),
         )
+        .paths(&["path"])
         .example(json!({"path": "/photos/a.jpg", "upload": "first"})),
     ]
 }
@@ -55,7 +62,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("put").at("path"),
             |input: &PutInput| Ok(write_need(&rooted(&input.path), input.sign)),
             with(capsules, put),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/a.jpg", "upload": "first", "size": 1024})),
         Operation::local_action(
             api::CAPSULE_COPY,
@@ -63,7 +70,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("put").at("to"),
             writes,
             with(capsules, copy),
-        )
+        ).paths(&["from", "to"])
         .example(json!({"from": "/photos/a.jpg", "to": "/best/a.jpg"})),
         Operation::local_action(
             api::CAPSULE_MOVE,
@@ -71,7 +78,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("put").at("to"),
             writes,
             with(capsules, rename),
-        )
+        ).paths(&["from", "to"])
         .example(json!({"from": "/photos/a.jpg", "to": "/photos/b.jpg"})),
         Operation::local_action(
             api::CAPSULE_REMOVE,
@@ -81,14 +88,14 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
                 Ok(need(if input.sign { SEAL } else { "delete" }, &rooted(&input.path)))
             },
             with(capsules, remove),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::needing(
             api::CAPSULE_CONFIRM,
             "Completes a change that the client has signed. Success means that the node kept the chunks until now.",
             need("sessions", ""),
             with(capsules, confirm),
-        ).example(json!({"ticket": "ab".repeat(32)})),
+        ).works_alone().example(json!({"ticket": "ab".repeat(32)})),
     ]
 }
 
@@ -211,7 +218,7 @@ async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Resu
     let is_ingest = input.metadata.contains_key(INGEST_SOURCE);
     // This output cannot say that a file was left out, and its sender might delete the only copy.
     let stored = finish_upload(&capsules, &context, input.into()).await?.require_stored(&path);
-    // With this cause, a released `ingest` counts the file as left out and goes on.
+    // With this cause, `ingest` counts the file as left out and goes on.
     stored.map_err(|error| if is_ingest { error.because(Cause::PrivateFolder) } else { error })
 }
 

@@ -3,7 +3,7 @@
 use super::{of_owner, with};
 use crate::{Capsules, Concluded, access::write_need, api, keys::Secret, path::RESERVED};
 use althing_context::Retries;
-use althing_operations::{Context, Nothing, Operation};
+use althing_operations::{Context, Effect, Nothing, Operation};
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
@@ -19,7 +19,8 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             of_owner(),
             |input: &RotateInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, rotate),
-        ),
+        )
+        .effect(Effect::RotatesRealmKeys),
         Operation::local_action(
             api::KEYS_EXPORT,
             "Returns the realm keys unencrypted. Anyone who has them can read the chunks of this realm.",
@@ -34,6 +35,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &ImportInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, import),
         )
+        .effect(Effect::RotatesRealmKeys)
         .example(json!({"export": {"realm": "ab".repeat(32), "keys": ["cd".repeat(32)]}})),
     ]
 }

@@ -35,14 +35,14 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("get").at("path"),
             |input: &ExplainInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, explain),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::needing(
             api::PLACEMENT_TEST,
             "Runs an uploaded placement program on a page of files. Also requires sys/list and sys/members.",
             need("stage", ""),
             with(capsules, test),
-        )
+        ).paths(&["prefix"])
         .example(json!({"image": "ab".repeat(32), "prefix": "/photos/"})),
     ]
 }

@@ -5,9 +5,11 @@ use crate::{
     Capsules, Concluded, Found, Rule, UploadId, WHOLE,
     access::{self, GET_RAW, need, write_need},
     api,
+    inherit::Modules,
     path::{self, IMAGES, POLICIES, RESERVED, rooted},
     pin::{self, Pinned},
 };
+use althing_operations::edit::{Edit, Patch, revision};
 use althing_operations::{Context, Nothing, Operation, Requirement};
 use althing_protocol::{Error, Result, prefix};
 use althing_realm::{Freshness, View, kv};
@@ -26,11 +28,12 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::POLICY_SET,
-            "Sets the policy of a prefix, and pins its modules.",
+            "Changes the named fields of the policy of a prefix, and pins its modules.",
             of_owner(),
             |input: &SetInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, set),
         )
+        .paths(&["prefix"])
         .example(example.clone()),
         Operation::local_action(
             api::POLICY_TEST,
@@ -39,6 +42,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &SetInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, test),
         )
+        .paths(&["prefix"])
         .example(example),
         Operation::local_action(
             api::POLICY_REMOVE,
@@ -47,6 +51,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, remove),
         )
+        .paths(&["prefix"])
         .example(json!({"prefix": "/videos"})),
         Operation::query(
             api::POLICY_GET,
@@ -55,6 +60,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &GetInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, get),
         )
+        .paths(&["path"])
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
             api::POLICY_LIST,
@@ -74,8 +80,14 @@ pub struct SetInput {
     /// the
     /// folder; any other star needs a backslash before it.
     pub prefix: String,
-    /// The policy.
-    pub policy: Policy,
+    /// The fields to change. A field that no change has named follows the policy above.
+    pub policy: Patch<Policy>,
+    /// Start afresh, so that all omitted fields follow the policy above.
+    #[serde(default)]
+    pub replace: bool,
+    /// Refuse the change unless the policy at the prefix still has this revision, as `query:policy.get.v1` gives it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
     /// Maps each `file://` image in the policy to the name of an upload to `/.althing/images`.
     #[serde(default)]
     pub uploads: BTreeMap<String, String>,
@@ -88,7 +100,9 @@ pub struct SetInput {
 }
 
 async fn pinned(capsules: &Arc<Capsules>, context: &Context, input: &SetInput) -> Result<Pinned> {
-    let pinned = capsules.pin(context, &input.prefix, input.policy.clone(), &input.uploads).await;
+    let revision = input.revision.clone();
+    let edit = Edit { patch: input.policy.clone(), replace: input.replace, revision };
+    let pinned = capsules.pin(context, &input.prefix, edit, &input.uploads).await;
     for upload in input.uploads.values() {
         capsules.uploads.forget(&UploadId::new(context, IMAGES, upload)?);
     }
@@ -114,7 +128,6 @@ pub struct Trial {
     /// Sample reads of the first ten affected capsules.
     pub samples: Vec<Sample>,
     /// Parts of the policy that have no effect.
-    #[serde(default)] // An older node lacks the field.
     pub notes: Vec<String>,
 }
 
@@ -202,13 +215,16 @@ async fn remove(
         let is_stored = kv::get(view, &Rule::key(&typed))?.is_some();
         let prefix = if is_stored { typed } else { prefix::read(&typed)? };
         match kv::get(view, &Rule::key(&prefix))? {
-            Some(_) => pin::removal(view, &prefix),
+            Some(_) => Ok((pin::removal(view, &prefix)?, Rule::above(view, &prefix)?, prefix)),
             None => Err(Error::not_found(format!(
                 "policy of {prefix}: does not exist; see `althing policy list`"
             ))),
         }
     });
-    capsules.conclude(&context, change.await?, input.sign).await
+    let (removal, above, prefix) = change.await?;
+    let (_, keys) = capsules.keyring.provide().await?;
+    let below = capsules.hand_down(&keys, &prefix, &above, &Modules::new()).await?;
+    capsules.conclude(&context, removal.and(below), input.sign).await
 }
 
 /// The path whose policy to look up.
@@ -219,9 +235,21 @@ pub struct GetInput {
     pub path: String,
 }
 
-async fn get(capsules: Arc<Capsules>, context: Context, input: GetInput) -> Result<Rule> {
+/// The policy that applies to a path.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PolicyShown {
+    /// The policy and its prefix.
+    #[serde(flatten)]
+    pub rule: Rule,
+    /// Identifies this version of the policy, for a later change.
+    #[serde(default)]
+    pub revision: String,
+}
+
+async fn get(capsules: Arc<Capsules>, context: Context, input: GetInput) -> Result<PolicyShown> {
     let path = path::prefix(&input.path)?;
-    capsules.inspect(context.read, move |_, view| Rule::nearest(view, &path)).await
+    let rule = capsules.inspect(context.read, move |_, view| Rule::nearest(view, &path)).await?;
+    Ok(PolicyShown { revision: revision(&rule.policy), rule })
 }
 
 /// All policies.

@@ -31,7 +31,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("list").at("path"),
             |input: &ShareCheckInput| Ok(need("list", &FolderPath::new(&input.path))),
             with(capsules, check),
-        )
+        ).paths(&["path", "paths"])
         .example(json!({"path": "/photos/"})),
         Operation::local_action(
             api::SHARE_CREATE,
@@ -41,7 +41,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             // Each path is checked, since chosen files need no grant for their folder.
             |_: &ShareCreateInput| Ok(None::<RequiredGrant>),
             with(capsules, manage::create),
-        )
+        ).paths(&["folder", "paths"])
         .example(json!({"folder": "/photos/summer", "ttl_seconds": 3600})),
         Operation::query(
             api::SHARE_LIST,
@@ -49,7 +49,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("list").at("path"),
             |input: &ShareListInput| Ok(need("list", &FolderPath::new(&input.path))),
             with(capsules, manage::list),
-        )
+        ).paths(&["path"])
         .example(json!({"path": "/photos/"})),
         Operation::local_action(
             api::SHARE_REVOKE,

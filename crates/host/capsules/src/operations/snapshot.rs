@@ -12,7 +12,7 @@ use crate::{
     path::{self, RESERVED, rooted},
     trash::Snapshots,
 };
-use althing_operations::{Context, Operation};
+use althing_operations::{Among, Context, Operation, Paths};
 use althing_protocol::{Error, Result, grant, is_prefix, limits::within};
 use althing_realm::{
     Freshness, View,
@@ -26,6 +26,7 @@ use std::sync::Arc;
 const NAME_BYTES_MAX: usize = 128;
 const KEEP_DEFAULT: usize = 30;
 
+/// A removal takes its folder as it is spelled, so that the snapshots of a twin stay removable after its files have moved.
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::local_action(
@@ -35,6 +36,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &TakeInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, take),
         )
+        .paths(&["folder"])
         .example(json!({"folder": "/photos", "name": "monday"})),
         Operation::local_action(
             api::FOLDER_REMOVE_SNAPSHOT,
@@ -51,6 +53,10 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &ScheduleInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, schedule),
         )
+        .paths(
+            Paths::of(&["folder"])
+                .among(|input| input["every_seconds"].is_u64().then_some(Among::Present)),
+        )
         .example(json!({"folder": "/photos", "every_seconds": 86_400})),
         Operation::query(
             api::FOLDER_SNAPSHOTS,
@@ -59,6 +65,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             |input: &ListInput| Ok(need("list", &rooted(&input.path))),
             with(capsules, list),
         )
+        .paths(&["path"])
         .example(json!({"path": "/photos"})),
     ]
 }

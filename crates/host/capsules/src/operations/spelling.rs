@@ -1,13 +1,8 @@
 //! Operations on the Unicode spelling of names.
 
 use super::with;
-use crate::{
-    Capsules, api, need,
-    path::rooted,
-    records::Records,
-    spelling::{Among, Twin},
-};
-use althing_operations::{Context, Nothing, Operation};
+use crate::{Capsules, api, need, path::rooted, records::Records, spelling::Twin};
+use althing_operations::{Among, Context, Nothing, Operation};
 use althing_protocol::Result;
 use althing_realm::access::{ReadCheck, Visible};
 use schemars::JsonSchema;
@@ -56,11 +51,22 @@ async fn resolve(
     context: Context,
     input: SpellingInput,
 ) -> Result<Spelling> {
-    // A grant for a deleted folder must cover its trash, unless the name is in use again.
-    let path = capsules.resolve_among(&context, &rooted(&input.path), Among::History).await?;
-    let path = capsules.resolve(&context, &path).await?;
-    let twins = capsules.twins_of(&context, path.clone()).await?;
-    Ok(Spelling { path, twins })
+    capsules.spelling_for_grant(&context, &input.path).await
+}
+
+impl Capsules {
+    /// Returns the spellings that a new grant for `path` must cover.
+    pub async fn spelling_for_grant(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+    ) -> Result<Spelling> {
+        // A grant for a deleted folder must cover its trash, unless the name is in use again.
+        let path = self.resolve_among(context, &rooted(path), Among::History).await?;
+        let path = self.resolve(context, &path).await?;
+        let twins = self.twins_of(context, path.clone()).await?;
+        Ok(Spelling { path, twins })
+    }
 }
 
 /// The names that exist in two Unicode forms.

@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, Requirement};
 use althing_protocol::{Result, SYS};
-use althing_realm::{Freshness, access::is_private};
+use althing_realm::Freshness;
 use futures::{FutureExt, future::BoxFuture};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -51,7 +51,8 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("verify").at("prefix"),
             |input: &VerifyInput| Ok(need("verify", &path::rooted(&input.prefix))),
             with(capsules, verify),
-        ),
+        )
+        .paths(&["prefix"]),
         Operation::needing(
             api::CAPSULE_GC,
             "Makes every member delete the chunks that are not used by any file or saved snapshot.",
@@ -169,13 +170,10 @@ async fn verify(
     let own = capsules.maintenance.repair.verify(&prefix, None).boxed();
     let question = Question::Verify { prefix: prefix.clone() };
     let mut answers = ask_all(&capsules, question, Duration::MAX, own).await?;
-    let (table, now_us) = capsules.realm.grants()?;
+    let privacy = capsules.realm.privacy()?;
     // Callers who can read the log already see every path, and owners need the paths to restore files from a backup.
-    let is_known = |path: &String| {
-        !is_private(&table, path.as_bytes(), now_us)
-            || may(&context, "get", path)
-            || may(&context, "log_read", "")
-    };
+    let is_known =
+        |path: &String| !privacy.is_closed(&context, path) || may(&context, "log_read", "");
     for checked in answers.members.iter_mut().filter_map(|member| member.answer.as_mut()) {
         checked.damaged_paths.retain(|path| has_names && is_known(path));
     }

@@ -9,7 +9,7 @@ use crate::{
     path::{RESERVED, rooted},
     trash::{Choice, Emptying, Filter},
 };
-use althing_operations::{Context, Operation};
+use althing_operations::{Context, Operation, Paths};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, access::Visible, kv};
 use schemars::JsonSchema;
@@ -28,7 +28,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("list").at("path"),
             |input: &TrashListInput| Ok(need("list", &rooted(&input.path))),
             with(capsules, list),
-        )
+        ).paths(Paths::in_history(&["path"]))
         .example(json!({"path": "/photos"})),
         Operation::local_action(
             api::TRASH_UNDELETE,
@@ -36,7 +36,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("put").at("path"),
             |input: &UndeleteInput| Ok(write_need(&rooted(&input.path), input.sign)),
             with(capsules, undelete),
-        )
+        ).paths(Paths::in_history(&["path"]).resumed_at("after"))
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::local_action(
             api::TRASH_EMPTY,
@@ -44,7 +44,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             of_owner(),
             |input: &EmptyInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, empty),
-        )
+        ).paths(Paths::in_history(&["path"]).resumed_at("after"))
         .example(json!({"path": "/photos"})),
     ]
 }

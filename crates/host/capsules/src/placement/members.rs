@@ -18,7 +18,8 @@ pub(crate) struct Draw<'a> {
     pub(crate) old: Option<&'a Layout>,
     /// Unresponsive members, which are ranked last.
     pub(crate) silent: &'a [u64],
-    /// Whether to weight members by disk size. False for capsules from older releases, to avoid moving them.
+    /// Whether to weight members by disk size. False for capsules that were placed without weights, to avoid
+    /// moving them.
     pub(crate) by_size: bool,
 }
 
@@ -66,8 +67,7 @@ impl Draw<'_> {
         self.old.is_some_and(|old| old.members.contains(&member))
     }
 
-    /// Whether to weight by disk size. All nodes must report one: older releases do not, and would revert to unweighted
-    /// selection.
+    /// Whether to weight by disk size. That takes the size of every node, since weighted and even ranks do not compare.
     pub(super) fn is_weighted(&self, facts: &Facts) -> bool {
         self.by_size && facts.nodes.iter().all(|node| node.size_bytes().is_some())
     }

@@ -1,4 +1,4 @@
-//! Treats guest tokens as links. Their stored grants name paths, which is all that older nodes understand.
+//! Treats guest tokens as links. Their stored grants name paths, not files.
 //!
 //! Each grant is bound to what is at its path. The binding is recorded before the first write there.
 
@@ -36,7 +36,7 @@ pub(super) fn guest_grants<'a>(table: &'a GrantTable, key: &PublicKey) -> Vec<Gu
     if token_name(table, key).is_none() {
         return Vec::new();
     }
-    // Released commands wrote no option for `--only` with `--positions`.
+    // A stored grant for `--only` with `--positions` may have no option, and is then recognised by this one.
     let browses = table.own_grants(key).any(|(_, grant)| names(grant, BROWSE));
     let of_guest = |(id, grant): (u64, &'a Grant)| {
         let options = grant.method.strip_prefix("get|list")?;

@@ -225,7 +225,7 @@ impl State<'_> {
     fn may_follow(&self, item: &Item, to: &str) -> Result<bool> {
         let privacy = self.private_folder(to);
         let hides = (privacy.is_some() && privacy != self.private_folder(&item.path))
-            || hidden_folder::is_entered(&self.grants, &item.path, to, self.now_us);
+            || hidden_folder::is_entered(&self.privacy(), &item.path, to);
         let reveals = self.would_reveal(&item.path, to)? || self.covers_snapshots(to)?;
         let merges = item.is_folder() && self.has_keys_below(to)?;
         Ok(!(self.is_hidden(item) || hides || reveals || merges))
@@ -264,8 +264,7 @@ impl State<'_> {
     fn would_reveal_hidden(&self, from: &str, to: &str) -> Result<bool> {
         let [old, new] = [from, to]
             .map(|top| format!("{}{}", top.trim_end_matches('/'), hidden_folder::SEGMENT));
-        Ok(hidden_folder::is_entered(&self.grants, &new, &old, self.now_us)
-            && self.has_keys_below(&old)?)
+        Ok(hidden_folder::is_entered(&self.privacy(), &new, &old) && self.has_keys_below(&old)?)
     }
 
     /// Returns `item` at `path`, identified by the first file that `plan` writes there.

@@ -147,7 +147,8 @@ impl State<'_> {
 
     /// Identifies the innermost private folder around `path`.
     pub(super) fn private_folder(&self, path: &str) -> Option<u64> {
-        let reservation = |method| self.grants.reservation_id(&need(method, path), self.now_us);
+        let privacy = self.privacy();
+        let reservation = |method| privacy.reservation_id(&need(method, path));
         reservation("get").or_else(|| reservation("list"))
     }
 

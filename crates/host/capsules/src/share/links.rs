@@ -12,7 +12,10 @@ use crate::{Capsules, FolderPath, access::need, hidden_folder};
 use althing_protocol::{
     Cause, Error, PublicKey, Result, SYS, TOKEN_ROLE, grant::PRESENT, is_prefix, v1::Grant,
 };
-use althing_realm::{GrantTable, View, access::LinkGrants};
+use althing_realm::{
+    GrantTable, View,
+    access::{LinkGrants, Privacy},
+};
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeSet, HashMap},
@@ -178,8 +181,12 @@ impl<'a> State<'a> {
     pub(super) fn of(capsules: &'a Capsules, view: &'a View) -> Result<Self> {
         let grants = capsules.realm.machine().grants(view);
         let grants = grants.map_err(|halt| Error::internal(format!("grants: {halt}")))?;
-        let (_, now_us) = capsules.realm.grants()?;
+        let now_us = capsules.realm.log_time_us();
         Ok(Self { capsules, view, grants, records: capsules.link_records(view)?, now_us })
+    }
+
+    pub(super) fn privacy(&self) -> Privacy {
+        Privacy::of(&self.grants, self.now_us)
     }
 
     pub(super) fn index(&self) -> u64 {
@@ -294,7 +301,7 @@ impl<'a> State<'a> {
             let get = need("get", &String::from_utf8_lossy(&hidden.prefix));
             is_token && others.allows(key, &get, self.now_us)
         };
-        hidden_folder::reservations(&self.grants, self.now_us).filter(|it| !is_holder(it)).collect()
+        hidden_folder::reservations(&self.privacy()).filter(|it| !is_holder(it)).collect()
     }
 
     fn table_with(&self, keys: BTreeSet<PublicKey>) -> Result<Arc<GrantTable>> {

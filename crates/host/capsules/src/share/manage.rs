@@ -56,6 +56,47 @@ pub(crate) async fn create(
     Ok(NewLink { id: id_of(&key), token: token.secret().into() })
 }
 
+fn is_made_by(link: &LinkRecord, creator: PublicKey) -> bool {
+    link.terms.as_ref().is_some_and(|it| it.creator == creator.to_string())
+}
+
+async fn links_of(capsules: &Arc<Capsules>, creator: PublicKey) -> Result<Vec<PublicKey>> {
+    let records =
+        capsules.inspect(Freshness::Linearizable, |this, view| this.link_records(view)).await?;
+    let own = records.by_key.iter().filter(|(_, link)| is_made_by(link, creator));
+    Ok(own.map(|(key, _)| *key).collect())
+}
+
+fn described(link: &PublicKey) -> String {
+    format!("the link {}", id_of(link))
+}
+
+/// Names the links of `creator`.
+pub(crate) async fn estate(capsules: Arc<Capsules>, creator: PublicKey) -> Result<Vec<String>> {
+    Ok(links_of(&capsules, creator).await?.iter().map(described).collect())
+}
+
+/// Makes `to` the creator of the links of `from`. Returns the name of each.
+pub(crate) async fn hand_over(
+    capsules: Arc<Capsules>,
+    from: PublicKey,
+    to: PublicKey,
+) -> Result<Vec<Result<String>>> {
+    let mut moved = Vec::new();
+    for key in links_of(&capsules, from).await? {
+        let decide = move |state: &State<'_>| {
+            let Some(link) = state.records.by_key.get(&key).filter(|link| is_made_by(link, from))
+            else {
+                return Ok(Edit::Keep);
+            };
+            let terms = link.terms.clone().map(|terms| Terms { creator: to.to_string(), ..terms });
+            Ok(Edit::Write(LinkRecord { terms, ..link.clone() }))
+        };
+        moved.push(capsules.edit_link(key, decide).await.map(|()| described(&key)));
+    }
+    Ok(moved)
+}
+
 pub(crate) async fn list(
     capsules: Arc<Capsules>,
     context: Context,

@@ -9,8 +9,8 @@
 //!   moves      the moves and saves that links follow       withheld   previews and sidecars that guests lack
 //! ```
 //!
-//! A guest's grants are a function of the state. A write that bypasses `follow`, on an older node for example, can
-//! end a link, but cannot make it show another file.
+//! A guest's grants are a function of the state. A write that bypasses `follow` can end a link, but
+//! cannot make it show another file.
 //!
 //! Link options such as `present` are encoded as pseudo-methods in grants. The `*` wildcard does not match them.
 
@@ -41,8 +41,7 @@ pub const SHARE: &str = "share";
 const POSITIONS: &str = "positions";
 /// Pseudo-method that hides locations in a grant without `present`.
 const NO_POSITIONS: &str = "no_positions";
-/// Allows listing a folder, showing only the files that the caller has other grants for. Older nodes do not know this
-/// method, and reject such listings.
+/// Allows listing a folder, showing only the files that the caller has other grants for.
 pub(crate) const BROWSE: &str = "browse";
 
 fn names(grant: &althing_protocol::v1::Grant, word: &str) -> bool {

@@ -2,33 +2,23 @@
 
 use super::{BROWSE, NO_POSITIONS, POSITIONS, Positions, links::may_be_link, names};
 use crate::{Found, access::need};
-use althing_machine::Subject;
 use althing_operations::Context;
-use althing_protocol::{PublicKey, Result, SYS, grant::PRESENT, v1::Grant};
-use althing_realm::{GrantTable, Realm};
-use std::sync::Arc;
+use althing_protocol::{Result, SYS, grant::PRESENT};
+use althing_realm::{Realm, access::Grantee};
 
 /// A snapshot of one caller's grants.
 pub(crate) struct Rights {
-    table: Arc<GrantTable>,
-    now_us: u64,
-    key: PublicKey,
+    caller: Grantee,
     is_link: bool,
 }
 
 impl Rights {
     pub(crate) fn of(realm: &Realm, context: &Context) -> Result<Self> {
-        let (table, now_us) = realm.grants_for(&context.caller.key)?;
-        let key = context.caller.key;
+        let caller = realm.grantee(&context.caller.key)?;
         let (stored, _) = realm.grants()?;
-        // Stored grants can name a link's key, but `table` then has others in their place.
-        let is_link =
-            may_be_link(&stored, &key) || table.own_grants(&key).ne(stored.own_grants(&key));
-        Ok(Self { table, now_us, key, is_link })
-    }
-
-    fn grants(&self) -> impl Iterator<Item = &Grant> {
-        self.table.live_grants(Subject::Key(&self.key), self.now_us).map(|(_, grant)| grant)
+        // Stored grants can name a link's key, but it then has others in their place.
+        let is_link = may_be_link(&stored, &context.caller.key) || caller.differs_from(&stored);
+        Ok(Self { caller, is_link })
     }
 
     /// Decides location visibility. Locations are hidden if the caller can read the file only through links that hide
@@ -41,7 +31,7 @@ impl Rights {
 
     /// Whether the caller's link has ended since the request was admitted. Its options are then unknown.
     pub(super) fn has_lost(&self, path: &str) -> bool {
-        self.is_link && !self.table.allows(&self.key, &need("get", path), self.now_us)
+        self.is_link && !self.caller.may(&need("get", path))
     }
 
     /// Checks a link again after a lookup, which may have seen a later state, with another file at the path.
@@ -50,8 +40,8 @@ impl Rights {
             return Ok(());
         }
         let list = need("list", &found.path);
-        let allowed = self.table.allow(&self.key, &need("get", &found.path), self.now_us);
-        allowed.or_else(|error| self.table.allow(&self.key, &list, self.now_us).or(Err(error)))
+        let allowed = self.caller.allow(&need("get", &found.path));
+        allowed.or_else(|error| self.caller.allow(&list).or(Err(error)))
     }
 
     /// Returns the part of `path` below the nearest shared folder, if the caller reads it only as a guest of that folder.
@@ -61,7 +51,7 @@ impl Rights {
         }
         let get = need("get", path);
         let mut longest = None;
-        for grant in self.grants().filter(|grant| grant.covers(&get)) {
+        for grant in self.caller.grants().filter(|grant| grant.covers(&get)) {
             if ![PRESENT, POSITIONS, NO_POSITIONS].iter().any(|option| names(grant, option)) {
                 return None;
             }
@@ -74,14 +64,15 @@ impl Rights {
         let get = need("get", path);
         let longest = |positions| {
             let grants =
-                self.grants().filter(|it| it.covers(&get) && Positions::of(it) == positions);
+                self.caller.grants().filter(|it| it.covers(&get) && Positions::of(it) == positions);
             grants.map(|grant| grant.prefix.len()).max()
         };
         if longest(Positions::Hidden).is_none() {
             return false;
         }
         // Grants on parent folders do not apply inside a private folder.
-        let reserving = self.table.exclusive_grants(self.now_us).filter(|it| it.covers(&get));
+        let privacy = self.caller.privacy();
+        let reserving = privacy.exclusive_grants().filter(|it| it.covers(&get));
         let floor = reserving.map(|grant| grant.prefix.len()).max().unwrap_or(0);
         longest(Positions::Shown).is_none_or(|length| length < floor)
     }
@@ -89,7 +80,7 @@ impl Rights {
     /// Whether the caller has a share link to selected files in a folder that covers `prefix`.
     pub(crate) fn browses(&self, prefix: &str) -> bool {
         let browse = need(BROWSE, prefix);
-        self.grants().any(|grant| names(grant, BROWSE) && grant.covers(&browse))
+        self.caller.grants().any(|grant| names(grant, BROWSE) && grant.covers(&browse))
     }
 
     /// Returns the path of a shared file under `folder`. If there is one, the guest must be able to see `folder` to
@@ -98,7 +89,7 @@ impl Rights {
         if !self.browses(folder) {
             return None;
         }
-        let listing = self.grants().filter(|grant| grant.is_for(SYS, "list"));
+        let listing = self.caller.grants().filter(|grant| grant.is_for(SYS, "list"));
         listing
             .map(|grant| grant.prefix.as_slice())
             .find(|path| path.starts_with(folder.as_bytes()))

@@ -11,7 +11,7 @@ use crate::{
     records::Records,
 };
 use althing_protocol::{Cause, Error, PublicKey, Result, SYS, decode, is_prefix, v1};
-use althing_realm::{Freshness, GrantTable, Realm, View, kv};
+use althing_realm::{Freshness, Realm, View, access::Privacy, kv};
 use std::{slice, sync::Arc};
 
 const REMEDY: &str =
@@ -22,15 +22,15 @@ pub(crate) fn check_file(records: &Records, view: &View, path: &str) -> Result<(
     if !is_resolvable(path) {
         return Ok(());
     }
-    let (grants, now_us) = records.realm.grants()?;
-    check_reservations(&grants, path, now_us)?;
+    let privacy = records.realm.privacy()?;
+    check_reservations(&privacy, path)?;
     check_policy(view, path)?;
     check_is_resolved(records, view, path)
 }
 
 /// Whether [`check_keys`] can fail. If not, a signed envelope need not be decoded for it.
-pub fn may_reject_keys(grants: &GrantTable, now_us: u64) -> bool {
-    grants.exclusive_grants(now_us).any(|grant| non_ascii_path(grant).is_some())
+pub fn may_reject_keys(privacy: &Privacy) -> bool {
+    privacy.exclusive_grants().any(|grant| non_ascii_path(grant).is_some())
 }
 
 /// Checks the keys that `instructions` write. They cannot be respelled, because a client may have signed them.
@@ -38,8 +38,8 @@ pub fn may_reject_keys(grants: &GrantTable, now_us: u64) -> bool {
 /// # Errors
 /// `denied` for a key in another spelling of a reserved folder.
 pub fn check_keys(realm: &Realm, instructions: &[v1::Instruction]) -> Result<()> {
-    let (grants, now_us) = realm.grants()?;
-    if !may_reject_keys(&grants, now_us) {
+    let privacy = realm.privacy()?;
+    if !may_reject_keys(&privacy) {
         return Ok(());
     }
     for instruction in instructions.iter().filter(|it| it.program_id == SYS) {
@@ -49,7 +49,7 @@ pub fn check_keys(realm: &Realm, instructions: &[v1::Instruction]) -> Result<()>
             let key = String::from_utf8_lossy(&need.path);
             // The sidecars of a file that is already there reveal nothing new.
             if !path::is_reserved(&key) {
-                check_reservations(&grants, &key, now_us)?;
+                check_reservations(&privacy, &key)?;
             }
         }
     }
@@ -84,12 +84,12 @@ impl Capsules {
     }
 }
 
-fn check_reservations(grants: &GrantTable, path: &str, now_us: u64) -> Result<()> {
+fn check_reservations(privacy: &Privacy, path: &str) -> Result<()> {
     let normal = composed(path);
     let is_exact = |folder: &str| is_prefix(folder.as_bytes(), path.as_bytes());
     for method in ["get", "list", "put"] {
-        let innermost = grants
-            .exclusive_grants(now_us)
+        let innermost = privacy
+            .exclusive_grants()
             .filter(|grant| grant.is_for(SYS, method))
             .filter_map(non_ascii_path)
             .filter(|folder| is_prefix(composed(folder).as_bytes(), normal.as_bytes()))

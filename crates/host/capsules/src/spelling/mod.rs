@@ -23,7 +23,7 @@ use crate::{
     path::{self, POLICIES},
     records::Records,
 };
-use althing_operations::Context;
+use althing_operations::{Among, Context};
 use althing_protocol::{Result, SYS, v1::Grant};
 use althing_realm::{Realm, View};
 use futures::FutureExt;
@@ -32,15 +32,6 @@ use std::{collections::BTreeSet, sync::Arc};
 
 /// A caller with one of these methods at a path may learn how it is spelled.
 const METHODS: [&str; 6] = ["get", "list", "put", "delete", SEAL, "grant"];
-
-/// The files that a path may refer to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Among {
-    /// The files that exist now.
-    Present,
-    /// Also deleted files and earlier versions.
-    History,
-}
 
 impl Capsules {
     /// Returns `path` with each name spelled as the realm stores it. New names stay as they are.
@@ -127,8 +118,8 @@ fn used<'a>(records: &'a Records, view: &'a View) -> Result<impl Names + use<'a>
 
 /// The non-ASCII paths of exclusive grants.
 fn reserved(realm: &Realm) -> Result<BTreeSet<String>> {
-    let (grants, now_us) = realm.grants()?;
-    Ok(prefixes(grants.exclusive_grants(now_us)))
+    let privacy = realm.privacy()?;
+    Ok(prefixes(privacy.exclusive_grants()))
 }
 
 fn prefixes<'a>(grants: impl Iterator<Item = &'a Grant>) -> BTreeSet<String> {

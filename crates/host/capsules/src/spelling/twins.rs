@@ -1,5 +1,5 @@
-//! Finds twins: names that one folder holds in two spellings. Older versions create them, and so can two clients that
-//! create a name at the same moment.
+//! Finds twins: names that one folder holds in two spellings. Stored data may have them, and two clients that
+//! create a name at the same moment can make more.
 
 use super::{Occupied, names::Names, reserved, used};
 use crate::{

@@ -29,7 +29,7 @@ pub(crate) enum PartRequest {
     Forms(Vec<String>),
     /// Read this part back, and report its size if it is intact.
     Check(Part),
-    /// Report the free bytes. Older nodes reject this request.
+    /// Report the free bytes.
     Room,
 }
 
@@ -89,6 +89,7 @@ impl Store {
     }
 
     async fn serve_keep(&self, line: &mut Line, parts: Vec<Part>) -> Result<()> {
+        let _claim = self.arrivals.claim(parts.clone()).await;
         let lacking = self.missing_or_corrupt(parts).await;
         line.say(&lacking).await?;
         let mut parts = Vec::new();

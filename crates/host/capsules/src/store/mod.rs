@@ -1,7 +1,7 @@
 //! The distributed chunk store. Paths and grants are handled by higher layers.
 //!
 //! ```text
-//!   write      bytes -> chunks                     read       chunks -> bytes
+//!   write      bytes -> chunks                     read       chunks -> bytes, with `reader`
 //!   spread     chunks -> parts on members          gather     parts on members -> a chunk
 //!   part       a copy or a shard of a chunk        shard      erasure coding
 //!   exchange   transfers between nodes             rebuild    recreates missing parts
@@ -12,11 +12,14 @@
 //!   roots      chunks pinned by a backup           cache_dir  cached files, which yield to chunks
 //!   ask        queries to members                  throttle   bulk work yields to the log
 //!   workers    CPU pool for puts                   disk_id    detects an unmounted disk
+//!   arrivals   parts on their way here             decoded    chunks that are being read in ranges
 //! ```
 
+mod arrivals;
 mod ask;
 mod bucket;
 mod cache_dir;
+mod decoded;
 mod disk;
 mod disk_id;
 mod exchange;
@@ -28,6 +31,7 @@ mod part;
 mod placement;
 mod pulse;
 mod read;
+mod reader;
 mod rebuild;
 mod refill;
 mod room;
@@ -47,7 +51,7 @@ pub(crate) use ledger::{Held, Hold, Ledger, Witness};
 pub(crate) use local_chunks::LocalChunks;
 pub(crate) use part::Part;
 pub(crate) use placement::Placement;
-pub use placement::{KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL};
+pub use placement::{KEEPS, LABEL, PASSES, SIZE_LABEL};
 pub use read::STREAMED;
 pub(crate) use read::{lost, within};
 pub use refill::Refill;
@@ -66,7 +70,9 @@ use crate::{
 };
 use althing_protocol::{Hash, Result};
 use althing_realm::Realm;
+use arrivals::Arrivals;
 use bytes::Bytes;
+use decoded::DecodedChunks;
 use gather::LocationHint;
 use parking_lot::Mutex;
 use part::PART_BYTES_MAX;
@@ -105,6 +111,8 @@ pub(crate) struct Store {
     batches: Throttle,
     /// Limits the bytes in flight to each keeper.
     lanes: Mutex<HashMap<u64, Arc<Semaphore>>>,
+    arrivals: Arrivals,
+    decoded: DecodedChunks,
     /// Limits concurrent chunk fetches.
     fetches: Arc<Semaphore>,
     /// Limits concurrent requests from operations to other members.
@@ -139,6 +147,8 @@ impl Store {
             puts: Arc::new(Semaphore::new(PUTS_MAX)),
             batches: Throttle::new(BATCHES_MAX),
             lanes: Mutex::default(),
+            arrivals: Arrivals::default(),
+            decoded: DecodedChunks::default(),
             fetches: Arc::new(Semaphore::new(gather::FETCHES_MAX)),
             questions: Arc::new(Semaphore::new(QUESTIONS_MAX)),
             trail: LocationHint::default(),

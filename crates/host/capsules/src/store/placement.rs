@@ -1,20 +1,17 @@
 //! Determines which members store chunks. The result derives from member labels, so all nodes agree.
 
 use crate::limits::COPIES_MAX;
-use althing_protocol::v1;
+use althing_protocol::{OFTEN_OFF, v1};
 
-/// Member label that advertises capsule support. Older releases lack it and never receive chunk requests.
+/// Member label that advertises capsule support. A member receives no chunk requests until it has reported it.
 pub const LABEL: &str = "capsules";
 /// Label value for a node that stores chunks.
 pub const KEEPS: &str = "keeps";
 /// Label value for a node that only forwards chunks to keepers.
 pub const PASSES: &str = "passes";
 
-/// Member label with the disk size in bytes. Absent on releases without capacity-aware placement.
+/// Member label with the disk size in bytes. Absent if the member has no room for more labels.
 pub const SIZE_LABEL: &str = "capsules_size";
-
-/// Member label set by `node.often_off`. Only honoured for learners.
-pub const OFTEN_OFF: &str = "often_off";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Placement {
@@ -22,8 +19,6 @@ pub(crate) struct Placement {
     pub(crate) willing: Vec<u64>,
     /// All members that support capsules, keepers first.
     pub(crate) members: Vec<u64>,
-    /// Members on an older release, which do not report [`SIZE_LABEL`].
-    pub(crate) older: Vec<u64>,
     /// Members that are expected to be offline often, and are never waited for.
     pub(crate) often_off: Vec<u64>,
 }
@@ -40,14 +35,11 @@ impl Placement {
             !member.is_voter() && member.labels.iter().any(|label| label.name == OFTEN_OFF)
         };
         let often_off = members.iter().filter(is_often_off).map(|member| member.id).collect();
-        let has = |member: &v1::Member, name| member.labels.iter().any(|label| label.name == name);
-        let older = members.iter().filter(|it| has(it, LABEL) && !has(it, SIZE_LABEL));
-        let older = older.map(|member| member.id).collect();
         let mut ranked: Vec<_> = members.iter().filter_map(rank).collect();
         ranked.sort_unstable();
         let willing = ranked.iter().filter(|(passes, ..)| !passes).count();
         let members: Vec<_> = ranked.into_iter().map(|(.., id)| id).collect();
-        Self { willing: members[..willing].to_vec(), members, older, often_off }
+        Self { willing: members[..willing].to_vec(), members, often_off }
     }
 
     /// Returns the write quorum for default placement: two copies, or one if there is only one keeper. Ignores

@@ -1,21 +1,20 @@
 //! Streams file content from a list of chunk links.
 
-use super::{Disk, Part, Store, gather::LocationHint};
+use super::{
+    Disk, Part, Store,
+    gather::LocationHint,
+    reader::{self, Source},
+};
 use crate::{
     Body, Layout,
     chunk::{self, Link},
     keys::Keys,
 };
-use althing_operations::memory;
 use althing_protocol::{Error, Result};
 use althing_realm::{blocking, blocking_with};
 use bytes::Bytes;
-use futures::{StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
 use tokio::sync::Notify;
-
-/// Read-ahead in chunks: two for each of three members. Halved on low-memory machines.
-const AHEAD: usize = 6;
 
 /// Notified whenever a chunk is streamed to a reader or peer, so that the allocator retains the buffers for reuse.
 pub static STREAMED: Notify = Notify::const_new();
@@ -38,38 +37,30 @@ impl Store {
         likely: Option<&Layout>,
         range: Range<u64>,
     ) -> Body {
-        let store = Arc::clone(self);
-        let hold = self.ledger.hold(links);
-        let leaves = stream::iter(within(links, &range)).then(move |(link, range)| {
-            let store = Arc::clone(&store);
-            async move {
-                let leaves = store.leaves(link).await?.ok_or_else(|| lost(&link))?;
-                Ok::<_, Error>(stream::iter(within(&leaves, &range)).map(Ok))
-            }
-        });
-        let store = Arc::clone(self);
-        let keys = Arc::clone(keys);
         // Use a separate location hint per read, since concurrent reads may have different layouts.
         let trail = likely
             .map_or_else(|| self.trail.branch(), |it| LocationHint::along(it, self.realm.me()));
-        let loads = leaves.try_flatten().map_ok(move |(link, range)| {
-            let _until_the_stream_ends = &hold;
-            let this = Arc::clone(&store);
-            let keys = Arc::clone(&keys);
-            let trail = trail.clone();
-            store.tasks.spawn(async move {
-                let plain = this.plain(keys, &trail, link).await?;
-                note_streamed(&plain);
-                this.counters.read_bytes.add(range.end - range.start);
-                Ok(plain.slice(range.start as usize..range.end as usize))
-            })
-        });
-        loads.try_buffered(if memory::is_scarce() { AHEAD / 2 } else { AHEAD }).boxed()
+        let source = Source {
+            store: Arc::clone(self),
+            keys: Arc::clone(keys),
+            links: links.to_vec(),
+            trail,
+            _hold: self.ledger.hold(links),
+        };
+        reader::read(source, range)
     }
 
     /// Fetches and decodes a data chunk. An intact local copy costs only one thread switch.
-    async fn plain(&self, keys: Arc<Keys>, trail: &LocationHint, link: Link) -> Result<Bytes> {
-        let unpack = move |stored: Bytes| chunk::unpack(&keys, stored, link.size);
+    pub(super) async fn plain(
+        &self,
+        keys: Arc<Keys>,
+        trail: &LocationHint,
+        link: Link,
+    ) -> Result<Bytes> {
+        self.counters.decoded_bytes.add(link.size);
+        let unpack = move |stored: Bytes| {
+            chunk::unpack(&keys, stored, link.size).inspect(|plain| note_streamed(plain))
+        };
         let unpack_here = unpack.clone();
         let here = blocking_with(&self.local_chunks.disk, move |disk: &Disk| {
             let stored = disk.get(Part::copy(link.name)).ok().flatten();

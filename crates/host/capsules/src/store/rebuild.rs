@@ -1,13 +1,20 @@
 //! Rebuilds missing or corrupt copies and shards. Rebuilding is deterministic and needs no keys.
 
-use super::{Chunk, Part, Store, workers::compute};
+use super::{Chunk, Part, Store, gather::Purpose, workers::compute};
 use crate::layout::Form;
 use althing_protocol::Result;
 
 impl Store {
     /// Rebuilds a part on this node, and returns its size. None if the chunk is lost.
     pub(crate) async fn obtain(&self, part: Part) -> Result<Option<u64>> {
-        let Some(found) = self.gather(&self.trail, part.name).await? else { return Ok(None) };
+        let claim = self.arrivals.claim(vec![part]).await;
+        if claim.has_waited
+            && let Ok(Some(size)) = self.local_chunks.read_back(part).await
+        {
+            return Ok(Some(size));
+        }
+        let found = self.gather(&self.trail, part.name, Purpose::Repair).await?;
+        let Some(found) = found else { return Ok(None) };
         let chunk = Chunk { name: part.name, bytes: found.bytes };
         self.mend(chunk, vec![part.form]).await.map(Some)
     }

@@ -11,8 +11,8 @@ const ASKED_BYTES_MIN: u64 = 64 << 20;
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 impl Store {
-    /// Fails if too few keepers have space for `size`, even after each frees `freeable` bytes. Unresponsive keepers and
-    /// older releases are assumed to have space.
+    /// Fails if too few keepers have space for `size`, even after each frees `freeable` bytes. Unresponsive keepers are
+    /// assumed to have space.
     pub(crate) async fn check_room(&self, size: u64, freeable: u64) -> Result<()> {
         if size < ASKED_BYTES_MIN {
             return Ok(());

@@ -11,6 +11,7 @@ use crate::{
     limits::{CHUNK_BYTES_MAX, check_size},
     tasks::turn,
 };
+use althing_operations::memory::{BUDGET, Share};
 use althing_protocol::{Error, Hash, Result};
 use bytes::Bytes;
 use fastcdc::v2020::FastCDC;
@@ -19,11 +20,15 @@ use std::{
     collections::VecDeque,
     mem,
     sync::{Arc, atomic::Ordering::Relaxed},
+    time::Duration,
 };
+use tokio::time::{Instant, timeout_at};
 
 /// Changing these sizes would shift chunk boundaries and break deduplication against existing capsules.
 const CHUNK_BYTES_MIN: usize = 512 << 10;
 const CHUNK_BYTES_USUAL: usize = 1 << 20;
+/// A batch that has not filled in this time is stored as it is, so that a slow or paused sender holds little memory.
+const FILL_WAIT: Duration = Duration::from_secs(2);
 /// A record references up to this many chunks directly. Larger capsules use lists.
 const RECORD_LINKS_MAX: usize = 8;
 const LIST_LINKS_MAX: usize = 4_096;
@@ -68,10 +73,11 @@ impl Store {
                 true => Some(self.batches.step(|| self.realm.log_ends(), is_first).await),
                 false => None,
             };
+            let share = mem::take(&mut cutter.share);
             let pieces;
             (pieces, cutter) =
                 compute(cutter.buffer.len(), move || Ok((cutter.cut(), cutter))).await?;
-            batches.push_back(self.tasks.spawn(writer.clone().store_batch(pieces, step)));
+            batches.push_back(self.tasks.spawn(writer.clone().store_batch(pieces, step, share)));
             let ahead = if cutter.has_ended { 0 } else { BATCHES_MAX - 1 };
             for batch in batches.drain(..batches.len().saturating_sub(ahead)) {
                 links.extend(batch.await?);
@@ -103,6 +109,7 @@ impl Store {
 #[derive(Default)]
 struct Chunker {
     buffer: Vec<u8>,
+    share: Share,
     /// Received bytes that did not fit in the buffer.
     rest: Bytes,
     hasher: blake3::Hasher,
@@ -111,16 +118,33 @@ struct Chunker {
 
 impl Chunker {
     async fn fill(&mut self, body: &mut Body) -> Result<()> {
+        // The previous share has left with its batch.
+        self.share = BUDGET.take(self.buffer.len()).await?;
+        let deadline = Instant::now() + FILL_WAIT;
+        let worth_cutting = self.buffer.len() + CHUNK_BYTES_USUAL;
         while self.buffer.len() < BATCH_BYTES && !self.has_ended {
-            if self.rest.is_empty() {
-                let piece = body.try_next().await?;
-                self.has_ended = piece.is_none();
-                self.rest = piece.unwrap_or_default();
+            if self.buffer.len() < worth_cutting {
+                self.add_piece(body).await?;
+            } else if let Ok(added) = timeout_at(deadline, self.add_piece(body)).await {
+                added?;
+            } else {
+                break;
             }
-            let room = BATCH_BYTES - self.buffer.len();
-            self.buffer.extend_from_slice(&self.rest.split_to(room.min(self.rest.len())));
         }
         check_size(self.hasher.count() + self.buffer.len() as u64)
+    }
+
+    /// Cancel safe.
+    async fn add_piece(&mut self, body: &mut Body) -> Result<()> {
+        if self.rest.is_empty() {
+            let piece = body.try_next().await?;
+            self.has_ended = piece.is_none();
+            self.rest = piece.unwrap_or_default();
+        }
+        let bytes = self.rest.len().min(BATCH_BYTES - self.buffer.len());
+        BUDGET.grow(&mut self.share, bytes).await?;
+        self.buffer.extend_from_slice(&self.rest.split_to(bytes));
+        Ok(())
     }
 
     fn cut(&mut self) -> Vec<Bytes> {
@@ -130,7 +154,9 @@ impl Chunker {
             cuts.map(|cut| all.slice(cut.offset..cut.offset + cut.length)).collect();
         // The end of the buffer is not a content-defined boundary, so the last piece waits for more bytes.
         if !self.has_ended {
-            self.buffer.reserve_exact(BATCH_BYTES);
+            if all.len() == BATCH_BYTES {
+                self.buffer.reserve_exact(BATCH_BYTES);
+            }
             self.buffer.extend_from_slice(&pieces.pop().unwrap_or_default());
         }
         self.hasher.update(&all[..all.len() - self.buffer.len()]);
@@ -149,7 +175,12 @@ struct Writer {
 }
 
 impl Writer {
-    async fn store_batch(self, pieces: Vec<Bytes>, mut step: Option<Step>) -> Result<Vec<Link>> {
+    async fn store_batch(
+        self,
+        pieces: Vec<Bytes>,
+        mut step: Option<Step>,
+        _share: Share,
+    ) -> Result<Vec<Link>> {
         let mut links = Vec::new();
         let mut chunks = Vec::new();
         for piece in pieces {
@@ -167,10 +198,7 @@ impl Writer {
         self.store.spread(&self.to, false, chunks).await?;
         self.hold.share(&links);
         let stored = links.iter().map(|link| link.size).sum();
-        let _ = self
-            .to
-            .bytes_left
-            .fetch_update(Relaxed, Relaxed, |left| Some(left.saturating_sub(stored)));
+        self.to.bytes_left.update(Relaxed, Relaxed, |left| left.saturating_sub(stored));
         Ok(links)
     }
 

@@ -93,7 +93,7 @@ impl VersionCheck {
             Some(Fate::MovedTo(path)) => self.grants.closed_folder(path),
             _ => None,
         };
-        // Also check the copies, since `fate` misses folders made private later, and versions trashed by older releases.
+        // Also check the copies, since `fate` misses folders made private later, and old trash records have none.
         let later = copies.closed.iter().filter(|(_, until)| **until > version.position);
         let mut folders = destination.iter().chain(later.map(|(folder, _)| folder));
         // Two users with separate private copies must each be able to restore their own.

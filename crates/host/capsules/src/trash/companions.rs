@@ -16,11 +16,10 @@ impl Trash {
         from: &str,
         to: &str,
     ) -> Result<Vec<Position>> {
-        let (grants, now_us) = self.records.realm.grants()?;
+        let privacy = self.records.realm.privacy()?;
         let index = self.records.index();
         // What was more private than the photo is somebody else's.
-        let gives_away =
-            |path: &str| hides(&grants, path, to, now_us) && !hides(&grants, from, path, now_us);
+        let gives_away = |path: &str| hides(&privacy, path, to) && !hides(&privacy, from, path);
         let mut copies = photo.iter().flat_map(|id| index.paths_of(*id));
         if companions.is_empty() || copies.any(|path| gives_away(&path)) {
             return Ok(Vec::new());

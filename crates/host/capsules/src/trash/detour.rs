@@ -6,7 +6,7 @@
 use super::{Fate, Position, Trash, file_of, record};
 use crate::{Change, keys::Keys, maintenance::Place, record::Record};
 use althing_protocol::Result;
-use althing_realm::{Realm, View, access::is_private, blocking_with};
+use althing_realm::{Realm, View, blocking_with};
 use std::{cmp::Reverse, collections::HashSet, sync::Arc};
 use uuid::Uuid;
 
@@ -30,10 +30,10 @@ impl Hiding {
             Some(Fate::MovedTo(path)) => path,
             _ => &origin.path,
         };
-        let (grants, now_us) = realm.grants()?;
+        let privacy = realm.privacy()?;
         let hiding =
             || Self { ids: details.ids().collect(), path: path.clone(), until: Position::LAST };
-        Ok(is_private(&grants, path.as_bytes(), now_us).then(hiding))
+        Ok(privacy.is_private(path.as_bytes()).then(hiding))
     }
 }
 
@@ -49,14 +49,14 @@ impl Trash {
 
     /// The last private path of each file among `positions`. Blocks.
     fn hidings(&self, mut positions: Vec<Position>) -> Result<Vec<Hiding>> {
-        let (grants, now_us) = self.records.realm.grants()?;
+        let privacy = self.records.realm.privacy()?;
         positions.sort_unstable_by_key(|position| Reverse(*position));
         let mut seen = HashSet::new();
         let mut hidings = Vec::new();
         for until in positions {
             let Some(version) = self.records.index().trash.at(until) else { continue };
             if version.is_file()
-                && is_private(&grants, version.path.as_bytes(), now_us)
+                && privacy.is_private(version.path.as_bytes())
                 && seen.insert(version.id)
             {
                 hidings.push(Hiding {
@@ -99,7 +99,7 @@ impl Trash {
 
     /// The deleted versions of these capsules that name no private path yet.
     fn unhidden(&self, ids: &[Uuid]) -> Result<Vec<Position>> {
-        let (grants, now_us) = self.records.realm.grants()?;
+        let privacy = self.records.realm.privacy()?;
         let index = self.records.index();
         let names = ids.iter().flat_map(|id| index.census.names(*id));
         let versions = names.filter_map(|name| match name.place {
@@ -108,7 +108,7 @@ impl Trash {
         });
         let unhidden = versions.filter(|version| match &version.fate {
             None => true,
-            Some(Fate::MovedTo(path)) => !is_private(&grants, path.as_bytes(), now_us),
+            Some(Fate::MovedTo(path)) => !privacy.is_private(path.as_bytes()),
             Some(Fate::Overwritten) => false,
         });
         Ok(unhidden.map(|version| version.position).collect())

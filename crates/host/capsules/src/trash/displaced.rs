@@ -82,7 +82,7 @@ impl Capsules {
         }
         let Some(found) = self.find(view, &beside)? else { return Ok(None) };
         let details = found.record.details;
-        let (_, now_us) = self.realm.grants()?;
+        let now_us = self.realm.log_time_us();
         if details.disposable.is_some_and(|mark| mark.is_duplicate(&beside, now_us)) {
             return Ok(Some(Trace::Backup { id: details.id }));
         }
@@ -102,7 +102,7 @@ impl Capsules {
         let check = self.trash.read_check(context, "get", path).await?;
         let filter = Filter { path: path.to_owned(), exact: true, after: None };
         let found = self.records.inspect_with(&self.trash, Freshness::Local, move |trash, view| {
-            let (_, now_us) = trash.records.realm.grants()?;
+            let now_us = trash.records.realm.log_time_us();
             let newest = trash.restorable(view, &filter, None, &check)?.next();
             let deleted = newest.map(|(_, version)| version).filter(|version| {
                 version.fate != Some(Fate::Overwritten)

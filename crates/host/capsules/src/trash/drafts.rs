@@ -74,10 +74,10 @@ impl Trash {
     /// UUID, and hiding one must not take the history of the other.
     fn has_open_branch(&self, version: &Version, drafts: &Drafts) -> Result<bool> {
         let Some(replacement) = version.replaced_by else { return Ok(false) };
-        let (grants, now_us) = self.records.realm.grants()?;
+        let privacy = self.records.realm.privacy()?;
         let index = self.records.index();
         let names = index.census.names(replacement).take(COPIES_SEARCHED_MAX);
-        let mut open = names.filter(|name| !hides(&grants, &version.path, &name.path, now_us));
+        let mut open = names.filter(|name| !hides(&privacy, &version.path, &name.path));
         Ok(open.any(|name| match name.place {
             Place::Path => true,
             Place::Hold(_) => false,

@@ -19,7 +19,7 @@ use crate::{
 use althing_machine::capsules::{AtPath, Dropped};
 use althing_operations::text::encode_base64;
 use althing_protocol::Result;
-use althing_realm::{View, access::is_private};
+use althing_realm::View;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use uuid::Uuid;
@@ -140,8 +140,8 @@ impl<'a> Entry<'a> {
         else {
             return Ok(false);
         };
-        let (grants, now_us) = self.records.realm.grants()?;
-        Ok(hides(&grants, path, to, now_us))
+        let privacy = self.records.realm.privacy()?;
+        Ok(hides(&privacy, path, to))
     }
 
     /// Returns the private path of `record`'s file, if this entry hid it. A file that merely has a private copy may
@@ -154,9 +154,9 @@ impl<'a> Entry<'a> {
         if file_of(path) != path || !self.has_become_private(record)? {
             return Ok(None);
         }
-        let (grants, now_us) = self.records.realm.grants()?;
+        let privacy = self.records.realm.privacy()?;
         let mut written = self.new.iter().filter(|(_, new)| is_made_from(new, record));
-        let stays_open = written.any(|(new_path, _)| !hides(&grants, path, new_path, now_us));
+        let stays_open = written.any(|(new_path, _)| !hides(&privacy, path, new_path));
         Ok((!stays_open).then(|| to.clone()))
     }
 
@@ -238,7 +238,7 @@ impl<'a> Entry<'a> {
         if loss.is_replaced && !loss.is_moved && !loss.has_same_content {
             return Ok(Some(Fate::Overwritten));
         }
-        let (grants, now_us) = self.records.realm.grants()?;
+        let privacy = self.records.realm.privacy()?;
         let written = self.new.iter().filter(|(_, new)| is_made_from(new, file));
         let mut paths = Vec::from_iter(written.map(|(path, _)| (*path).to_owned()));
         for name in self.records.index().census.names(file.details.id).take(COPIES_SEARCHED_MAX) {
@@ -250,8 +250,8 @@ impl<'a> Entry<'a> {
         let realm = &self.records.realm;
         paths.extend(self.later.lock().after(realm, self.keys, self.index, file.details.id)?);
         paths.extend(copies::noted(self.records, self.view, self.keys, file.details.id)?);
-        paths.retain(|path| is_private(&grants, path.as_bytes(), now_us));
-        let hidden = paths.iter().find(|path| hides(&grants, from, path, now_us));
+        paths.retain(|path| privacy.is_private(path.as_bytes()));
+        let hidden = paths.iter().find(|path| hides(&privacy, from, path));
         Ok(hidden.or(paths.first()).cloned().map(Fate::MovedTo))
     }
 

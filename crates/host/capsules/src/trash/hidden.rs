@@ -37,7 +37,7 @@ impl Record {
         let is_tidied = match origin.fate {
             Some(Fate::MovedTo(_)) => true,
             Some(Fate::Overwritten) => false,
-            // Older releases record no fate.
+            // An old record has no fate even if it was overwritten.
             None => kv::revision(view, &origin.path)? == 0,
         };
         Ok(is_tidied.then_some(origin.path.as_str()))

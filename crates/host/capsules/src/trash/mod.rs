@@ -150,7 +150,7 @@ impl Position {
     }
 
     /// Returns the associated data for sealing a trashed record. It is not a valid path, so ordinary reads cannot
-    /// bypass the old path's grants and policy, even on older releases.
+    /// bypass the old path's grants and policy.
     pub(crate) fn seal(self) -> String {
         format!("trash {self}")
     }
@@ -186,7 +186,7 @@ pub(crate) struct Origin {
     /// The attached values that were dropped with the record, by name, in base64. Sidecars are separate versions.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     attached: BTreeMap<String, String>,
-    /// How the file was removed. `None` for plain deletions and for records from older releases.
+    /// How the file was removed. `None` for plain deletions, and in records from before this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fate: Option<Fate>,
     /// The capsule that took this one's place, or a later one if that is gone. It leads back here after a rename.

@@ -3,7 +3,7 @@
 use super::fill::open;
 use crate::keys::Keys;
 use althing_protocol::Result;
-use althing_realm::{Realm, access::is_private};
+use althing_realm::Realm;
 use std::collections::HashMap;
 use uuid::Uuid;
 
@@ -34,9 +34,9 @@ impl PrivateDrops {
         let view = realm.local_view();
         self.next_index = self.next_index.max(index + 1);
         while let Some((at, dropped)) = realm.dropped_from(&view, self.next_index)? {
-            let (grants, now_us) = realm.grants()?;
+            let privacy = realm.privacy()?;
             for old in dropped.old {
-                if is_private(&grants, old.path.as_bytes(), now_us)
+                if privacy.is_private(old.path.as_bytes())
                     && let Some(record) = open(keys, &old)
                 {
                     self.latest

@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// Bit set in a delete marker's position so that it sorts after the records dropped by the same log entry.
 const MARKER_BIT: u32 = 1 << 31;
 
-/// A new delete marker. It is already expired, so an older node never mistakes it for a file.
+/// A new delete marker. Its record has no content, and is already expired.
 pub(super) struct Marker {
     position: Position,
     record: Record,

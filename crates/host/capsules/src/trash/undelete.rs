@@ -186,8 +186,8 @@ impl Trash {
     /// Whether the file has gone to a private folder that fewer people can read than its old path. Blocks.
     fn is_hidden(&self, version: &Version) -> Result<bool> {
         let Some(Fate::MovedTo(to)) = &version.fate else { return Ok(false) };
-        let (grants, now_us) = self.records.realm.grants()?;
-        Ok(hides(&grants, &version.path, to, now_us))
+        let privacy = self.records.realm.privacy()?;
+        Ok(hides(&privacy, &version.path, to))
     }
 
     /// Builds a change that restores `file` and its attached keys. Blocks.

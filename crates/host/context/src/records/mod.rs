@@ -10,7 +10,7 @@
 
 mod store;
 
-pub use store::{Changes, Records};
+pub use store::Records;
 
 use althing_protocol::{Error, Result};
 use althing_realm::{View, kv};

@@ -1,15 +1,11 @@
-//! Reads, changes and watches the records that the node itself writes.
+//! Reads and changes the records that the node itself writes.
 
 use super::{Entry, Record, Unreadable, encode};
-use crate::{NodeContext, Retries, words::quoted};
+use crate::{NodeContext, Retries, Transaction, words::quoted};
 use althing_protocol::{Error, Kind, Result, sys, v1};
 use althing_realm::{Freshness, blocking, kv};
 use parking_lot::Mutex;
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
-use tokio::{sync::watch, time::sleep};
-
-/// Limits how often [`Changes`] scans the records of a busy realm.
-const SCAN_INTERVAL: Duration = Duration::from_millis(500);
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The records below one prefix. The feature must limit their number, because all of them are cached.
 pub struct Records<T> {
@@ -77,11 +73,6 @@ impl<T: Record + Clone> Records<T> {
         Ok(snapshot.entries.get(name).is_some_and(|entry| entry.record.is_err()))
     }
 
-    /// Subscribes to record changes.
-    pub fn subscribe(&self) -> Changes<'_, T> {
-        Changes { records: self, applied: self.node.realm.applied(), revisions: BTreeMap::new() }
-    }
-
     /// Changes the record `name`. Does nothing if it is missing or unreadable.
     pub async fn update(&self, name: &str, mut change: impl FnMut(&mut T) + Send) -> Result<()> {
         let mut plan = |old: Option<T>| {
@@ -99,18 +90,28 @@ impl<T: Record + Clone> Records<T> {
         name: &str,
         plan: &mut (dyn FnMut(Option<T>) -> Option<T> + Send),
     ) -> Result<Option<T>> {
+        self.try_replace(name, &mut |old| Ok(plan(old)), &Transaction::default()).await
+    }
+
+    /// Like [`Self::replace`], but `plan` may refuse, and `along` is committed in the same entry.
+    pub async fn try_replace(
+        &self,
+        name: &str,
+        plan: &mut (dyn FnMut(Option<T>) -> Result<Option<T>> + Send),
+        along: &Transaction,
+    ) -> Result<Option<T>> {
         let _changing = self.changing.lock().await;
         let mut retries = Retries::default();
         loop {
             let snapshot = self.snapshot(Freshness::Linearizable).await?;
             let entry = snapshot.entries.get(name).map(Arc::as_ref);
             let old = entry.and_then(|entry| self.current(name, entry).ok());
-            let new = plan(old.clone()).filter(|record| !record.is_finished());
+            let new = plan(old.clone())?.filter(|record| !record.is_finished());
             // This leaves an unreadable record alone, because a newer version may understand it.
             if old.is_none() && new.is_none() {
                 return Ok(None);
             }
-            let Err(error) = self.write(name, entry, new.as_ref()).await else {
+            let Err(error) = self.write(name, entry, new.as_ref(), along).await else {
                 self.unwritten.lock().remove(name);
                 return Ok(new);
             };
@@ -120,6 +121,7 @@ impl<T: Record + Clone> Records<T> {
             }
             // Only node-maintained state may fall back to memory. A user's change must fail rather than appear saved.
             if error.kind == Kind::Exhausted
+                && along.writes.is_empty()
                 && let (Some(entry), Some(old), Some(new)) = (entry, old, new)
                 && old.has_same_settings(&new)
             {
@@ -145,9 +147,15 @@ impl<T: Record + Clone> Records<T> {
     /// Deletes the record `name`, whether it can be read or not.
     pub async fn remove(&self, name: &str) -> Result<()> {
         let _changing = self.changing.lock().await;
-        self.commit(Vec::new(), v1::Op::delete(self.key(name))).await?;
+        self.commit(Transaction::default().delete(&self.key(name))).await?;
         self.unwritten.lock().remove(name);
         Ok(())
+    }
+
+    /// Adds the new record `name` to `transaction`, which then fails if one exists.
+    pub fn create(&self, transaction: Transaction, name: &str, record: &T) -> Result<Transaction> {
+        let key = self.key(name);
+        Ok(transaction.expect(&key, Some(0)).put(&key, encode(record)?))
     }
 
     fn key(&self, name: &str) -> String {
@@ -188,65 +196,34 @@ impl<T: Record + Clone> Records<T> {
     }
 
     /// Compare-and-swaps `stored` with `new`, so that two leaders cannot both act on the same state.
-    async fn write(&self, name: &str, stored: Option<&Entry<T>>, new: Option<&T>) -> Result<()> {
+    async fn write(
+        &self,
+        name: &str,
+        stored: Option<&Entry<T>>,
+        new: Option<&T>,
+        along: &Transaction,
+    ) -> Result<()> {
         let stored_record = stored.and_then(|entry| entry.record.as_ref().ok());
         let value = new.map(encode).transpose()?;
         // Comparing with the stored bytes would rewrite a record only to add its version.
-        if value == stored_record.map(encode).transpose()? {
+        if value == stored_record.map(encode).transpose()? && along.writes.is_empty() {
             return Ok(());
         }
         let key = self.key(name);
         let revision = stored.map_or(0, |entry| entry.revision);
-        let condition = v1::Condition {
-            key: key.clone().into(),
-            comparison: v1::condition::Comparison::Equal.into(),
-            target: Some(v1::condition::Target::Modify(revision)),
-        };
-        let op = match value {
-            Some(value) => v1::Op::put(key, value),
-            None => v1::Op::delete(key),
-        };
-        self.commit(vec![condition], op).await
+        let mut transaction = along.clone().expect(&key, Some(revision));
+        transaction.writes.insert(key, value);
+        self.commit(transaction).await
     }
 
-    async fn commit(&self, conditions: Vec<v1::Condition>, op: v1::Op) -> Result<()> {
-        let txn = v1::Txn { conditions, success: vec![op], failure: Vec::new() };
+    async fn commit(&self, transaction: Transaction) -> Result<()> {
+        let txn = transaction.message();
         let mut outcomes = self.node.realm.submit_as(&self.node.key, vec![sys::txn(&txn)]).await?;
         let output = outcomes.pop().unwrap_or_default().into_output()?;
         if althing_protocol::decode::<v1::TxnResult>("output of sys/txn", &output)?.succeeded {
             return Ok(());
         }
         Err(Error::conflict(format!("{}: was changed by another node; try again", T::NOUN)))
-    }
-}
-
-/// A subscription to a store's record changes.
-pub struct Changes<'a, T> {
-    records: &'a Records<T>,
-    applied: watch::Receiver<u64>,
-    revisions: BTreeMap<String, u64>,
-}
-
-impl<T: Record + Clone> Changes<'_, T> {
-    /// Waits until a record has been stored or deleted since the last call returned. For the first call, every existing
-    /// record counts as new.
-    pub async fn changed(&mut self) -> Result<()> {
-        loop {
-            self.applied.mark_unchanged();
-            let snapshot = self.records.snapshot(Freshness::Local).await?;
-            let mut revisions = BTreeMap::new();
-            for (name, entry) in &snapshot.entries {
-                revisions.insert(name.clone(), entry.revision);
-            }
-            if revisions != self.revisions {
-                self.revisions = revisions;
-                return Ok(());
-            }
-            sleep(SCAN_INTERVAL).await;
-            if self.applied.changed().await.is_err() {
-                return Err(Error::unavailable("this node is shutting down; try another node"));
-            }
-        }
     }
 }
 

@@ -5,7 +5,6 @@ use althing_context::records::{Record, Records, Unreadable, decode, encode};
 use althing_protocol::{Kind, sys, v1};
 use althing_realm::Freshness::Linearizable;
 use althing_test_host::{TestHost, TestNode};
-use futures::FutureExt as _;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -64,18 +63,4 @@ async fn record_from_a_newer_release_is_unreadable_but_preserved() {
     assert_eq!(node.get("/lamps/desk").await.unwrap(), newer.as_bytes());
     lamps.remove("desk").await.unwrap();
     assert_eq!(lamps.get("desk", Linearizable).await.unwrap(), None);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_subscriber_wakes_for_a_new_and_for_a_deleted_record() {
-    let (node, lamps) = lamps().await;
-    let mut changes = lamps.subscribe();
-    let (changed, ()) =
-        tokio::join!(changes.changed(), node.submit(sys::put("/lamps/desk", r#"{"watts":9}"#)));
-    changed.unwrap();
-    // Warm the cache, so that a spurious wake-up would resolve immediately.
-    lamps.all(Linearizable).await.unwrap();
-    assert!(changes.changed().now_or_never().is_none());
-    lamps.remove("desk").await.unwrap();
-    changes.changed().await.unwrap();
 }

@@ -4,7 +4,7 @@ use althing_context::{Feature, Features};
 use althing_operations::Operation;
 use althing_protocol::{Error, Result};
 use althing_test_host::TestHost;
-use futures::future::BoxFuture;
+use futures::{FutureExt as _, future::BoxFuture};
 use parking_lot::Mutex;
 use std::sync::Arc;
 
@@ -42,10 +42,9 @@ async fn features_stop_in_reverse_order_despite_errors() {
     for (name, fails) in [("a", false), ("b", true), ("c", true), ("d", false)] {
         features.add(|context| {
             let stopping = context.stopping().clone();
-            let of_task = Arc::clone(&steps);
-            context.spawn_graceful("a last step", async move {
-                stopping.cancelled().await;
-                of_task.lock().push(format!("task {name}"));
+            context.spawn_graceful("a last step", &steps, move |steps| {
+                let stopped = stopping.clone().cancelled_owned();
+                stopped.map(move |()| steps.lock().push(format!("task {name}")))
             });
             Arc::new(Recorded { name, fails, steps: Arc::clone(&steps) })
         });

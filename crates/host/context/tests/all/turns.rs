@@ -2,9 +2,10 @@
 
 use crate::Bare;
 use althing_context::lease::{self, LeaseTerms};
+use althing_context::{Runs, Wake};
 use althing_realm::Freshness;
 use althing_test_host::{TestHost, TestNode, until, until_some};
-use futures::future::ok;
+use futures::{FutureExt as _, future::ok};
 use parking_lot::Mutex;
 use std::{
     future::pending,
@@ -73,8 +74,9 @@ async fn leased_work_runs_on_one_node_and_fails_over_when_it_stops() {
             ok(Some((LeaseTerms { name: LEASE.into(), note: "a test", ttl: TTL }, ())))
         };
         let work = move |_, ()| workers.clone().work(place);
-        feature.0.spawn_graceful("competing", async move {
-            node.while_leased(node.stopping(), ask, work).await;
+        feature.0.spawn_graceful("competing", &Arc::new(node), move |node| {
+            let (ask, work) = (ask.clone(), work.clone());
+            async move { node.while_leased(node.stopping(), ask, work).await }
         });
     }
 
@@ -103,10 +105,9 @@ async fn leader_only_work_is_cancelled_when_leadership_moves() {
     let workers = Workers::default();
     for (place, node) in nodes.iter().enumerate() {
         let feature = node.add(Bare::new);
-        let workers = workers.clone();
-        let node = feature.0.clone();
-        let work = move || workers.clone().work(place);
-        feature.0.spawn("leading", async move { node.while_leader(work).await });
+        feature.0.repeat("leading", Runs::OnLeader, &Arc::new(workers.clone()), move |workers| {
+            (*workers).clone().work(place).map(|()| Ok(Wake::Never))
+        });
     }
     // Node 0 becomes leader twice, so its work must restart.
     for place in [0, 1, 0] {

@@ -7,16 +7,16 @@ use super::{
 };
 use crate::{Outbound, stored};
 use althing_capsules::{Capsules, Change};
+use althing_context::Wake;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, now_us};
 use futures::{StreamExt as _, stream};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
-use tokio::time::{sleep, timeout};
 
 /// Interval for scanning the credentials of a busy realm.
 const SCAN_INTERVAL: Duration = Duration::from_secs(1);
-/// Delay after an error in the realm itself, such as a missing grant.
-const FAULT_PAUSE: Duration = Duration::from_secs(10);
+/// A refresh that is due within this time must not wait for a realm at rest.
+const SOON_US: u64 = 60_000_000;
 /// Maximum concurrent refreshes. A stalled provider occupies only one slot.
 const REFRESHES_MAX: usize = 16;
 
@@ -31,28 +31,13 @@ struct Plan {
     orphans: BTreeSet<String>,
 }
 
-pub(crate) async fn run(outbound: Arc<Outbound>) {
-    outbound.node.while_leader(|| keep(&outbound)).await;
-}
-
-async fn keep(outbound: &Arc<Outbound>) {
-    let mut applied = outbound.node.realm.applied();
-    loop {
-        sleep(SCAN_INTERVAL).await;
-        applied.mark_unchanged();
-        // Each refresh commits a log entry, which triggers another round.
-        match round(outbound).await {
-            Ok(next_us) => {
-                let wait_us = next_us.map_or(u64::MAX, |next_us| next_us.saturating_sub(now_us()));
-                let _ = timeout(Duration::from_micros(wait_us), applied.changed()).await;
-            }
-            Err(error) => {
-                tracing::debug!(%error, "the token refresh is delayed");
-                althing_context::note_error(&error);
-                sleep(FAULT_PAUSE).await;
-            }
-        }
-    }
+pub(crate) async fn keep(outbound: Arc<Outbound>) -> Result<Wake> {
+    // Each refresh commits a log entry, which starts another round.
+    Ok(match round(&outbound).await? {
+        Some(next_us) if next_us < now_us() + SOON_US => Wake::After(SCAN_INTERVAL),
+        Some(_) => Wake::Poll(SCAN_INTERVAL),
+        None => Wake::OnChange(SCAN_INTERVAL),
+    })
 }
 
 /// Runs due refreshes and deletions, and returns when the next refresh is due.

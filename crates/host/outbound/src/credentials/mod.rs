@@ -24,7 +24,7 @@ mod secret;
 mod shown;
 mod tokens;
 
-pub(crate) use keeper::run;
+pub(crate) use keeper::keep;
 pub use oauth::{Login, OauthClient};
 pub(crate) use problems::problems;
 pub(crate) use receiver::HOST_BYTES_MAX;
@@ -127,6 +127,7 @@ async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Seal
     if sealed.receivers().iter().any(|receiver| receiver == to) {
         return Ok(sealed);
     }
+    let store = format!("{store} --replace");
     let only = format!("may only be sent to {}", sealed.receivers().join(", "));
     let (fault, command) = match &sealed {
         Sealed::Webhook { .. } => ("is a webhook, not a password".to_owned(), store),
@@ -166,7 +167,7 @@ pub async fn password(outbound: &Outbound, name: &str, to: &Receiver) -> Result<
         Sealed::Password { password, .. } => Ok(password.clone()),
         _ => Err(Failure::fixed_by(
             Error::denied(format!("credential {name}: is not a password")),
-            format!("althing credentials store {name} --for {to}"),
+            format!("althing credentials store {name} --for {to} --replace"),
         )),
     }
 }

@@ -16,9 +16,8 @@ use crate::{
     events::{self, Announcement},
     stored,
 };
-use althing_context::Failure;
-use althing_context::lease::{self, LeaseTerms};
-use althing_protocol::{Error, Kind, Result};
+use althing_context::{Failure, NodeContext, access, lease::LeaseTerms};
+use althing_protocol::{Error, Kind, Result, leases};
 use althing_realm::{Freshness, kv, now_us};
 use parking_lot::Mutex;
 use serde_json::json;
@@ -111,7 +110,7 @@ pub(super) async fn renew(
 ) -> Result<(), Failure> {
     let name = &account.name;
     let renewed = timeout(REFRESH_WAIT, async {
-        check_realm(outbound, name).await?;
+        check_may_refresh(outbound, name)?;
         loop {
             let turn = outbound.refreshes.turn(name).lock_owned().await;
             if read(outbound, account).await?.revision != revision {
@@ -144,20 +143,11 @@ fn stopping() -> Error {
     Error::unavailable("this node is shutting down; try another node")
 }
 
-/// Checks that this node would be able to store new tokens before it requests them.
-pub(super) async fn check_realm(outbound: &Outbound, name: &str) -> Result<(), Failure> {
-    let view = outbound.node.realm.view(Freshness::Local).await?;
-    outbound.node.realm.check_switched("accounts with OAuth", &view).await?;
-    let mut commands =
-        althing_context::access::missing_grants(&outbound.node.realm, &outbound.node.key.public());
-    commands.extend(lease::missing_grant(&outbound.node, &lease_name(name)));
-    if commands.is_empty() {
-        return Ok(());
-    }
-    Err(Failure::fixed_by(
-        Error::denied(format!("credential {name}: the nodes may not refresh its tokens")),
-        commands.join(" && "),
-    ))
+/// Checks that this node could store new tokens. It comes before asking for them, which ends the old ones.
+pub(super) fn check_may_refresh(outbound: &Outbound, name: &str) -> Result<()> {
+    let NodeContext { realm, key: node, .. } = &outbound.node;
+    let needs = [leases::need(&lease_name(name)), access::need("put", access::NODES)];
+    needs.iter().try_for_each(|need| realm.allow(&node.public(), need))
 }
 
 fn lease_name(name: &str) -> String {

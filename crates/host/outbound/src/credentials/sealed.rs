@@ -54,7 +54,7 @@ impl Sealed {
     }
 }
 
-/// Deserialises a list of receivers, or the single `receiver` that older releases stored.
+/// Deserialises a list of receivers, or the single `receiver` that old records have.
 fn one_or_many<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]

@@ -7,6 +7,7 @@ use super::{
 };
 use crate::{Outbound, stored};
 use althing_capsules::Capsules;
+use althing_operations::edit::revision;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
@@ -26,6 +27,9 @@ pub struct Credential {
     pub name: String,
     /// `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid.
     pub kind: CredentialKind,
+    /// Identifies this version of its settings, for a later change.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub revision: String,
     /// The first of the `receivers`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub receiver: Option<String>,
@@ -113,8 +117,9 @@ pub(super) fn below(
 impl Credential {
     fn of(capsules: &Capsules, view: &View, name: String, sealed: &Sealed) -> Result<Self> {
         let receivers = sealed.receivers().to_vec();
-        let shown =
-            Self { name, receiver: receivers.first().cloned(), receivers, ..Self::default() };
+        let receiver = receivers.first().cloned();
+        let revision = revision(&sealed.parts().1);
+        let shown = Self { name, revision, receiver, receivers, ..Self::default() };
         Ok(match sealed {
             Sealed::Webhook { .. } => Self { kind: CredentialKind::Webhook, ..shown },
             Sealed::Password { user, .. } => {

@@ -122,7 +122,7 @@ async fn allow_any(
     need: &RequiredGrant,
     other: Option<RequiredGrant>,
 ) -> Result<()> {
-    let is_held = |need: &RequiredGrant| context.authority.allow(&context.caller, need).is_ok();
+    let is_held = |need: &RequiredGrant| context.may(need);
     let others: Vec<_> = place::wider(need).into_iter().chain(other).collect();
     if others.iter().any(is_held) {
         return Ok(());

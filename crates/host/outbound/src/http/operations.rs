@@ -34,7 +34,7 @@ pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
             GrantTemplate::new(PROGRAM, "http_get").at("url"),
             |input: &Input| check_is_query(input).map(|()| None::<RequiredGrant>),
             with(&gateway, request),
-        )
+        ).paths(&["capsule"])
         .example(json!({"url": "https://api.example.com/v1/rates"})),
         Operation::local_action(
             "action:http.request.v1",
@@ -43,7 +43,7 @@ pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
                 .at_input("url"),
             |_: &Input| Ok(None::<RequiredGrant>),
             with(&gateway, request),
-        )
+        ).paths(&["capsule"])
         .example(
             json!({"method": "POST", "url": "https://api.example.com/v1/notes", "body": "hello"}),
         ),

@@ -21,7 +21,7 @@ const NTFY_BYTES_MAX: usize = 4_000;
 const GOTIFY_PRIORITY: u8 = 5;
 
 /// A service that expects notices in its own format.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
 pub enum WebhookFormat {

@@ -7,7 +7,7 @@ use crate::{
     until,
 };
 use althing_outbound::{credentials::secret_for, events};
-use althing_protocol::{Kind, Result, SEMANTICS, sys};
+use althing_protocol::{Kind, Result, sys};
 use althing_realm::{Freshness, kv};
 use althing_test_host::OWNER;
 use futures::future::join_all;
@@ -64,7 +64,11 @@ async fn a_token_is_stored_before_use_and_survives_a_cancelled_caller() {
     // These writes give the node's attempt to store the token time to fail.
     for _ in 0..10 {
         node.submit(sys::put("/a", "")).await;
-        assert!(token(&node).await.unwrap_err().message.contains("althing grant role:"));
+        let refusal = token(&node).await.unwrap_err().message;
+        assert!(
+            refusal.contains("althing grant ") && refusal.contains("/.althing/nodes"),
+            "{refusal}"
+        );
     }
     assert!(!has_tokens(&node).await);
 
@@ -177,10 +181,8 @@ async fn client_secret_is_sent_only_to_its_token_endpoint() {
 #[tokio::test]
 async fn connect_fails_with_a_hint_before_spending_the_code_if_refresh_is_impossible() {
     let provider = Provider::open().await;
-    for (semantics, words) in [(1, "althing semantics 2"), (SEMANTICS, "leases.hold")] {
-        let node = Node::found(Vec::new(), semantics).await;
-        node.refuses(CONNECT, provider.input("work"), words).await;
-        node.refuses(CONNECT, provider.input("notes/work"), "belongs to an extension").await;
-    }
+    let node = Node::found(Vec::new()).await;
+    node.refuses(CONNECT, provider.input("work"), "leases.hold").await;
+    node.refuses(CONNECT, provider.input("notes/work"), "belongs to an extension").await;
     assert!(provider.books().requests.is_empty());
 }

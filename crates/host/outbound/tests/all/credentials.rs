@@ -28,7 +28,11 @@ async fn a_secret_is_never_on_disk_in_plaintext_and_survives_key_rotation() {
     let listed = json!([{"name": "broker", "kind": "password", "receiver": "mqtt://nas:1883",
         "receivers": ["mqtt://nas:1883"]},
         {"name": "phone", "kind": "webhook"}]);
-    assert_eq!(node.call(LIST, json!({})).await["credentials"], listed);
+    let mut shown = node.call(LIST, json!({})).await["credentials"].take();
+    for credential in shown.as_array_mut().unwrap() {
+        assert!(credential.as_object_mut().unwrap().remove("revision").is_some());
+    }
+    assert_eq!(shown, listed);
 
     node.call("action:credentials.delete.v1", json!({"name": "phone"})).await;
     node.refuses("action:credentials.delete.v1", json!({"name": "phone"}), "does not exist").await;
@@ -75,6 +79,7 @@ async fn each_credential_kind_builds_its_auth_header_only_for_allowed_receivers(
     let input = |mut more: Value| {
         (more["name"], more["secret"]) = ("a".into(), "sesame".into());
         more["receivers"] = json!(["https://a.example", "http://b.example:8080"]);
+        more["replace"] = true.into();
         more
     };
     for (more, header, value) in [

@@ -1,7 +1,7 @@
 //! A node with capsules, credentials and HTTP.
 
 use althing_outbound::Outbound;
-use althing_protocol::{SEMANTICS, v1};
+use althing_protocol::v1;
 use althing_test_host::{TestHost, TestNode};
 use std::{ops::Deref, sync::Arc};
 
@@ -21,11 +21,11 @@ impl Deref for Node {
 impl Node {
     /// Starts a single-node realm with permission to hold leases.
     pub(crate) async fn new() -> Self {
-        Self::found(althing_context::lease::grants(), SEMANTICS).await
+        Self::found(althing_context::lease::grants()).await
     }
 
-    pub(crate) async fn found(grants: Vec<v1::Grant>, semantics: u32) -> Self {
-        Self::of(TestHost { semantics, ..TestHost::new(grants) }.with_capsules().node().await)
+    pub(crate) async fn found(grants: Vec<v1::Grant>) -> Self {
+        Self::of(TestHost::new(grants).with_capsules().node().await)
     }
 
     /// Adds another voter to the realm.

@@ -54,7 +54,11 @@ fn shown(service: &str, head: &str, body: &str) -> Option<String> {
 async fn post(node: &Node, service: &str, format: Option<&str>, text: &str) -> Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}/hook", listener.local_addr().unwrap());
-    node.call(STORE, json!({"name": "phone", "secret": address, "format": format})).await;
+    node.call(
+        STORE,
+        json!({"name": "phone", "secret": address, "format": format, "replace": true}),
+    )
+    .await;
     let serve = async {
         let mut stream = BufReader::new(listener.accept().await.unwrap().0);
         let mut head = String::new();

@@ -16,10 +16,10 @@ use crate::{
 };
 use althing_machine::Granted;
 use althing_operations::text;
-use althing_protocol::{PublicKey, Result, SEMANTICS, is_prefix, v1};
+use althing_protocol::{PublicKey, RequiredGrant, Result, SEMANTICS, is_prefix};
 use althing_realm::{Freshness, LogEntry, Realm, blocking};
 use grants::grants_named;
-use std::{ops::Range, sync::Arc};
+use std::{collections::BTreeSet, ops::Range, sync::Arc};
 
 /// Maximum entries and bytes per log read.
 const WINDOW_ENTRIES: u64 = 250;
@@ -93,10 +93,12 @@ impl AuditInput {
         self.grant.zip(grants).is_none_or(|(wanted, grants)| grants.contains(&wanted))
     }
 
-    fn has_path(&self, paths: &[Vec<u8>]) -> bool {
-        let is_below =
-            |wanted: &String| paths.iter().any(|path| is_prefix(wanted.as_bytes(), path));
-        self.path.as_ref().is_none_or(is_below)
+    /// Applies the path filter. A call of a program needs no path, so it matches by the program's id.
+    fn has_path(&self, needs: &[RequiredGrant]) -> bool {
+        self.path.as_ref().is_none_or(|wanted| {
+            let is_below = |path: &[u8]| !path.is_empty() && is_prefix(wanted.as_bytes(), path);
+            needs.iter().any(|need| need.program == *wanted || is_below(&need.path))
+        })
     }
 }
 
@@ -153,7 +155,8 @@ fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRe
     let mut records = Vec::new();
     let Some((timestamp_us, batch)) = item.signed()? else { return Ok(records) };
     let times_us = search.since_us.unwrap_or(0)..search.before_us.unwrap_or(u64::MAX);
-    if !times_us.contains(&timestamp_us) || scan.key.is_some_and(|key| key != batch.author) {
+    let authors = [batch.author, realm.grants()?.0.person_of(&batch.author)];
+    if !times_us.contains(&timestamp_us) || scan.key.is_some_and(|key| !authors.contains(&key)) {
         return Ok(records);
     }
     let granted = realm.noted_grants(item.index)?;
@@ -166,8 +169,9 @@ fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRe
             continue;
         }
         let grants = granted.as_deref().map(|granted| grants_at(granted, position));
-        let paths = paths_of(realm, &instruction);
-        if !search.may_have_grant(grants.as_deref()) || !search.has_path(&paths) {
+        // The newest semantics includes all earlier methods.
+        let needs = realm.machine().needs_of(SEMANTICS, &instruction).unwrap_or_default();
+        if !search.may_have_grant(grants.as_deref()) || !search.has_path(&needs) {
             continue;
         }
         records.push(AuditRecord {
@@ -176,25 +180,20 @@ fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRe
             timestamp_us,
             key: batch.author.to_string(),
             failure: outcome.as_ref().and_then(failure).map(|failure| failure.message.clone()),
-            summary: summary_of(&instruction, outcome),
+            summary: summary_of(realm, &instruction, outcome),
             program: instruction.program_id,
             method: instruction.method,
-            paths: paths.iter().map(|path| String::from_utf8_lossy(path).into()).collect(),
+            paths: paths_of(&needs),
             grants,
         });
     }
     Ok(records)
 }
 
-/// Returns the paths that an instruction needs grants for. Uses the newest semantics, which includes all earlier
-/// methods.
-fn paths_of(realm: &Realm, instruction: &v1::Instruction) -> Vec<Vec<u8>> {
-    let needs = realm.machine().needs_of(SEMANTICS, instruction).unwrap_or_default();
-    let mut paths: Vec<_> = needs.into_iter().map(|need| need.path).collect();
-    paths.retain(|path| !path.is_empty());
-    paths.sort_unstable();
-    paths.dedup();
-    paths
+fn paths_of(needs: &[RequiredGrant]) -> Vec<String> {
+    let paths =
+        BTreeSet::from_iter(needs.iter().map(|need| &need.path).filter(|it| !it.is_empty()));
+    paths.into_iter().map(|path| String::from_utf8_lossy(path).into()).collect()
 }
 
 fn grants_at(granted: &[Granted], position: u32) -> Vec<u64> {

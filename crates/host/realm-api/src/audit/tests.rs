@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::testing::{key, options, put, realm, run};
-use althing_protocol::sys;
+use althing_protocol::{sys, v1};
 
 /// Fetches every page of a search. Returns the records and the page count.
 async fn all(realm: &Arc<Realm>, mut search: AuditInput) -> (Vec<AuditRecord>, usize) {

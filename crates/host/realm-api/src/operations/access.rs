@@ -36,6 +36,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             need_sys("grants"),
             reading_in(realm, of_path),
         )
+        .paths(&["path"])
         .example(json!({"path": "/photos"})),
         Operation::query(
             api::ACCESS_KEY,
@@ -166,7 +167,7 @@ pub struct KeyAccess {
 async fn of_key(realm: Arc<Realm>, context: Context, input: KeyInput) -> Result<KeyAccess> {
     let named = input.key.map(|key| text::public_key("key", &key)).transpose()?;
     realm.view(context.read).await?;
-    let key = named.unwrap_or(context.caller.key);
+    let key = realm.grants()?.0.person_of(&named.unwrap_or(context.caller.key));
     let (table, now_us) = realm.grants_for(&key)?;
     let manages_node = key == context.caller.key
         && context.authority.exempts(&context.caller, &need_sys("status"));

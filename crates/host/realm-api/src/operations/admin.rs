@@ -49,7 +49,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Writes the state to a file on this node.",
             need_sys("snapshot"),
             with(realm, save),
-        )
+        ).works_alone()
         .example(json!({"name": "before-upgrade"})),
     ]
 }

@@ -2,7 +2,7 @@
 
 use super::{admin::Grant, need_sys};
 use crate::{api, audit};
-use althing_operations::{Context, Operation, with};
+use althing_operations::{Context, Operation, Paths, with};
 use althing_protocol::{Error, Result};
 use althing_realm::Realm;
 use schemars::JsonSchema;
@@ -17,7 +17,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Lists the instructions of the log, each with its author, its time and the grants that allowed it.",
             need_sys("log_read"),
             with(realm, list),
-        )
+        ).paths(Paths::in_history(&["path"]))
         .example(json!({"path": "/notes", "backwards": true, "limit": 10})),
     ]
 }

@@ -16,6 +16,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             need_sys("blob_put"),
             with(realm, put),
         )
+        .works_alone()
         .example(json!({"hash": hash, "size": 2, "offset": 0, "chunk_base64": "aGk=", "chunk_hash": hash})),
         Operation::needing(
             blob::STAT,

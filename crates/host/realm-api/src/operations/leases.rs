@@ -75,7 +75,6 @@ pub struct Page {
 /// leader's.
 async fn get(realm: Arc<Realm>, context: Context, input: GetInput) -> Result<Found> {
     let view = realm.view(context.read).await?;
-    realm.check_switched("leases", &view).await?;
     let read = move || althing_machine::leases::get(&view, &input.name).map_err(internal);
     Ok(Found { lease: blocking(read).await?.map(ShownLease::from) })
 }
@@ -83,7 +82,6 @@ async fn get(realm: Arc<Realm>, context: Context, input: GetInput) -> Result<Fou
 async fn list(realm: Arc<Realm>, context: Context, input: ListInput) -> Result<Page> {
     let limit = page_limit(input.limit, PAGE_LEASES_MAX)?;
     let view = realm.view(context.read).await?;
-    realm.check_switched("leases", &view).await?;
     let after = input.after.unwrap_or_default();
     let read = move || {
         althing_machine::leases::list(&view, &input.prefix, &after, limit + 1).map_err(internal)

@@ -72,7 +72,6 @@ pub struct Page<E = ShownEntry> {
     /// The last applied log index.
     pub last: u64,
     /// The first entry that was examined. To continue backwards, pass it as `before`.
-    #[serde(default)] // An older node lacks the field.
     pub from: u64,
 }
 
@@ -98,10 +97,11 @@ async fn list(realm: Arc<Realm>, _: Context, input: ListInput) -> Result<Page> {
             (realm.entries(from, limit as u64, PAGE_BYTES).await?, from)
         }
     };
-    let mut entries = entries.iter().map(show_entry).collect::<Result<Vec<_>>>()?;
-    let (grants, now_us) = realm.grants()?;
+    let shown = entries.iter().map(|item| show_entry(&realm, item));
+    let mut entries = shown.collect::<Result<Vec<_>>>()?;
+    let privacy = realm.privacy()?;
     for entry in &mut entries {
-        entry.private = names_private_path(entry, &grants, now_us);
+        entry.private = names_private_path(entry, &privacy);
     }
     Ok(Page { entries, first_kept, last, from })
 }

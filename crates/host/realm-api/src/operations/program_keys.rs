@@ -76,7 +76,7 @@ fn list(
     view: &View,
     input: ProgramKeysInput,
 ) -> Result<ProgramKeys> {
-    context.authority.allow(&context.caller, &need_sys("log_read"))?;
+    context.allow_now(&need_sys("log_read"))?;
     let program = &input.program;
     // The lookup also keeps callers out of the machine's own keyspaces.
     let info = catalog::find(realm.machine(), view, program)?;

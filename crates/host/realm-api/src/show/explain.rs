@@ -20,6 +20,8 @@ use serde::{Deserialize, Serialize};
 
 /// Keys and values are truncated to this many bytes.
 const SHOWN_BYTES_MAX: usize = 1_024;
+/// How much is shown around a difference, at least.
+const CONTEXT_BYTES: usize = 64;
 /// Maximum writes listed per instruction. The rest are only counted.
 const CHANGES_MAX: usize = 10_000;
 
@@ -148,6 +150,38 @@ pub struct ChangeShown {
     /// The new value. Absent if the key was deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub new: Option<BytesShown>,
+    /// The bytes of the longer value from the first difference to the last. Absent unless there are two values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub differs: Option<Difference>,
+}
+
+/// The part in which two values differ. It is empty if they are equal.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Difference {
+    /// How many equal bytes precede it.
+    pub offset: u64,
+    /// Its length.
+    pub bytes: u64,
+}
+
+impl Difference {
+    fn between(old: &[u8], new: &[u8]) -> Self {
+        let is_same = |(old, new): &(&u8, &u8)| old == new;
+        let start = old.iter().zip(new).take_while(is_same).count();
+        let (old, new) = (&old[start..], &new[start..]);
+        let end = old.iter().rev().zip(new.iter().rev()).take_while(is_same).count();
+        Self { offset: start as u64, bytes: (old.len().max(new.len()) - end) as u64 }
+    }
+
+    /// Where to begin showing the values so that the difference is seen, with some bytes before it.
+    fn shown_from(self, old: &[u8]) -> usize {
+        let start = self.offset as usize;
+        if self.bytes == 0 || start + CONTEXT_BYTES <= SHOWN_BYTES_MAX {
+            return 0;
+        }
+        let offset = start - CONTEXT_BYTES;
+        str::from_utf8(old).map_or(offset, |text| text.floor_char_boundary(offset))
+    }
 }
 
 /// A byte string, possibly truncated.
@@ -159,6 +193,9 @@ pub struct BytesShown {
     /// The bytes in base64, if they are not readable text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub base64: Option<String>,
+    /// How many bytes precede those shown. They are the same in the old and the new value.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub offset: u64,
     /// Total number of bytes.
     pub bytes: u64,
 }
@@ -262,20 +299,28 @@ fn call(call: HostCall) -> CallShown {
 
 fn change(change: &Change) -> ChangeShown {
     let keyspace = change.key.keyspace().to_owned();
-    // In `sys`, revisions are stored before the value.
-    let value = |stored: &Stored| match althing_machine::sys::decode_pair(stored) {
-        Ok(pair) if keyspace == SYS => bytes(pair.value),
-        _ => bytes(stored),
-    };
+    let [old, new] = [&change.old, &change.new].map(|side| Some(value(&keyspace, side.as_ref()?)));
+    let differs = old.zip(new).map(|(old, new)| Difference::between(old, new));
+    let offset = differs.zip(old).map_or(0, |(differs, old)| differs.shown_from(old));
     ChangeShown {
-        key: bytes(change.key.key()),
-        old: change.old.as_ref().map(value),
-        new: change.new.as_ref().map(value),
+        key: bytes(change.key.key(), 0),
+        old: old.map(|old| bytes(old, offset)),
+        new: new.map(|new| bytes(new, offset)),
+        differs,
         keyspace,
     }
 }
 
-fn bytes(bytes: &[u8]) -> BytesShown {
+/// In `sys`, revisions are stored before the value.
+fn value<'a>(keyspace: &str, stored: &'a Stored) -> &'a [u8] {
+    match althing_machine::sys::decode_pair(stored) {
+        Ok(pair) if keyspace == SYS => pair.value,
+        _ => stored,
+    }
+}
+
+fn bytes(whole: &[u8], offset: usize) -> BytesShown {
+    let bytes = &whole[offset..];
     let mut start = &bytes[..bytes.len().min(SHOWN_BYTES_MAX)];
     // Truncation may split a UTF-8 character, which should not make the text count as binary.
     if let Err(error) = std::str::from_utf8(start)
@@ -288,5 +333,5 @@ fn bytes(bytes: &[u8]) -> BytesShown {
         |text: &&str| !text.contains(|c: char| c.is_control() && !"\n\r\t".contains(c));
     let text = std::str::from_utf8(start).ok().filter(is_readable).map(str::to_owned);
     let base64 = text.is_none().then(|| text::encode_base64(start));
-    BytesShown { text, base64, bytes: bytes.len() as u64 }
+    BytesShown { text, base64, offset: offset as u64, bytes: whole.len() as u64 }
 }

@@ -3,7 +3,7 @@
 
 use super::sys::{decode, plain, txn, txn_result};
 use althing_operations::jobs::{
-    ConfigureInput, DispatchInput, JobProgress, JobRules, ScheduleInput,
+    ConfigureInput, DispatchInput, JobProgress, JobRules, JobSchedule, omitted_fields,
 };
 use althing_protocol::v1::{self, job_moment::Moment};
 use serde_json::{Value, json};
@@ -39,6 +39,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
         "jobs.cancel" | "jobs.retry" => plain::<v1::JobId>(bytes),
         "jobs.configure" => decode(bytes, configure),
         "jobs.schedule" => decode(bytes, schedule),
+        "jobs.reschedule" => decode(bytes, reschedule),
         "jobs.unschedule" => plain::<v1::JobScheduleName>(bytes),
         _ => None,
     };
@@ -58,7 +59,9 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
         ),
         "jobs.complete" => decode(bytes, txn_result),
         "jobs.configure" => decode(bytes, |rules: v1::JobRules| json!(JobRules::from(rules))),
-        "jobs.schedule" => decode(bytes, |row: v1::JobScheduled| json!({"next_us": row.next_us})),
+        "jobs.schedule" | "jobs.reschedule" => {
+            decode(bytes, |row: v1::JobScheduled| json!({"next_us": row.next_us}))
+        }
         _ => None,
     }
 }
@@ -120,23 +123,24 @@ fn configure(args: v1::JobRulesChange) -> Value {
 }
 
 fn schedule(args: v1::JobSchedule) -> Value {
-    json!(ScheduleInput {
-        missed: args.missed().into(),
-        overlap: args.overlap().into(),
-        name: args.name,
-        cron: args.cron,
-        zone: Some(args.zone),
-        zone_name: Some(args.zone_name),
-        work: args.spec.unwrap_or_default().into(),
-    })
+    let name = args.name.clone();
+    let mut shown = json!(JobSchedule::from(args));
+    shown["name"] = name.into();
+    shown
+}
+
+fn reschedule(args: v1::JobScheduleChange) -> Value {
+    let mut shown = schedule(args.schedule.unwrap_or_default());
+    for field in omitted_fields(&args.keep) {
+        shown[field] = Value::Null;
+    }
+    shown["revision"] = args.revision.into();
+    shown
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::{
-        show_entry,
-        testing::{key, realm},
-    };
+    use crate::testing::{key, realm};
     use althing_protocol::{jobs, v1};
     use althing_realm::{LogEntry, Realm, changed_keys};
 
@@ -144,7 +148,7 @@ mod tests {
     async fn check(realm: &Realm, instruction: v1::Instruction, words: &str) -> LogEntry {
         let index = realm.submit_as(&key(1), vec![instruction]).await.unwrap()[0].index;
         let entry = realm.entries(index, 1, usize::MAX).await.unwrap().remove(0);
-        let shown = serde_json::json!(show_entry(&entry).unwrap());
+        let shown = serde_json::json!(crate::show::show_with(&entry, &|_| None).unwrap());
         assert!(shown["summary"] == words && !shown.to_string().contains("_base64"), "{shown}");
         entry
     }
@@ -190,6 +194,9 @@ mod tests {
         let zone = "UTC".into();
         let schedule = v1::JobSchedule { name, cron, zone, spec, ..Default::default() };
         check(realm, jobs::schedule(&schedule), "set the schedule night").await;
+        let keep = vec!["job_type".into()];
+        let change = v1::JobScheduleChange { schedule: Some(schedule), keep, revision: None };
+        check(realm, jobs::reschedule(&change), "set the schedule night").await;
         check(realm, jobs::unschedule("night"), "removed the schedule night").await;
         realm.shutdown().await.unwrap();
     }

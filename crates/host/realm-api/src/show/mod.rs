@@ -12,16 +12,17 @@ mod sys;
 mod upkeep;
 
 pub use explain::{
-    BytesShown, CallShown, ChangeShown, DeliveryShown, GrantShown, InstructionShown, LogShown,
-    ShownExplanation, explanation_json, show_explanation,
+    BytesShown, CallShown, ChangeShown, DeliveryShown, Difference, GrantShown, InstructionShown,
+    LogShown, ShownExplanation, explanation_json, show_explanation,
 };
 pub(crate) use private::names_private_path;
 pub(crate) use upkeep::{is_upkeep, is_upkeep_instruction};
 
 use crate::errors::internal;
+use althing_context::titles::TitleKind;
 use althing_operations::text;
-use althing_protocol::{ACTOR, Batch, Error, Kind, Result, SYS, decode, v1};
-use althing_realm::LogEntry;
+use althing_protocol::{ACTOR, Batch, Error, Kind, Result, SYS, TokenRole, decode, v1};
+use althing_realm::{LogEntry, Realm};
 use data_encoding::HEXLOWER;
 use prost::Message;
 use schemars::JsonSchema;
@@ -38,7 +39,6 @@ pub struct ShownEntry {
     /// `signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own entries.
     pub kind: String,
     /// A short description without the author, such as `put /notes/first`.
-    #[serde(default)] // An older node lacks the field.
     pub summary: String,
     /// Whether the entry names a path that is private now. Only listings of the log set this.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -154,15 +154,34 @@ pub struct ShownCheckpoint {
 ///
 /// # Errors
 /// `internal` when the log of this node is malformed.
-pub fn show_entry(item: &LogEntry) -> Result<ShownEntry> {
+pub fn show_entry(realm: &Realm, item: &LogEntry) -> Result<ShownEntry> {
+    show_with(item, &|key| name_of(realm, key))
+}
+
+fn show_with(item: &LogEntry, name_of: summary::NameOf<'_>) -> Result<ShownEntry> {
     let mut shown = show_parts(item)?;
-    shown.summary = summary::of(&shown);
+    shown.summary = summary::of(&shown, name_of);
     Ok(shown)
 }
 
+/// What the person with `key` is called, or else the id of that token. A name outlasts its person's removal.
+fn name_of(realm: &Realm, key: &str) -> Option<String> {
+    TitleKind::Person.get(&realm.local_view(), key).ok().flatten().or_else(|| {
+        let (grants, _) = realm.grants().ok()?;
+        grants.roles(&key.parse().ok()?).find_map(|role| match TokenRole::parse(role)? {
+            TokenRole::Name(id) => Some(id.to_owned()),
+            TokenRole::End(_) => None,
+        })
+    })
+}
+
 /// Summarises one instruction in the style of [`ShownEntry::summary`].
-pub(crate) fn summary_of(instruction: &v1::Instruction, outcome: Option<v1::Outcome>) -> String {
-    summary::signed(&[show_instruction(instruction, outcome)])
+pub(crate) fn summary_of(
+    realm: &Realm,
+    instruction: &v1::Instruction,
+    outcome: Option<v1::Outcome>,
+) -> String {
+    summary::signed(&[show_instruction(instruction, outcome)], &|key| name_of(realm, key))
 }
 
 /// Everything except the summary, which is derived from the rest.
@@ -320,7 +339,7 @@ mod tests {
     }
 
     fn shown(entry: &LogEntry) -> Value {
-        serde_json::to_value(show_entry(entry).unwrap()).unwrap()
+        serde_json::to_value(show_with(entry, &|_| None).unwrap()).unwrap()
     }
 
     #[test]

@@ -4,6 +4,7 @@ use super::{jobs, json_or_base64, members};
 use althing_operations::{sys::ShownLease, text};
 use althing_protocol::{
     capsules::{CALL, WRITE},
+    people::{ADD_DEVICE, SIGN_OUT},
     v1,
 };
 use data_encoding::HEXLOWER;
@@ -26,6 +27,14 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
             bytes,
             |member: v1::RoleMember| json!({"role": member.role, "key": HEXLOWER.encode(&member.key)}),
         ),
+        ADD_DEVICE => decode(bytes, |args: v1::DeviceAdd| {
+            json!({
+                "key": HEXLOWER.encode(&args.key), "person": HEXLOWER.encode(&args.person),
+                "name": args.name, "limits": Value::from_iter(args.limits.into_iter().map(grant)),
+                "code_ends_us": args.code_ends_us,
+            })
+        }),
+        SIGN_OUT => decode(bytes, |args: v1::DeviceKey| json!({"key": HEXLOWER.encode(&args.key)})),
         "stage" => decode(bytes, stage),
         "activate" => decode(
             bytes,

@@ -45,7 +45,7 @@ pub async fn call(realm: &Arc<Realm>, key: &SecretKey, name: &str, input: Value)
 }
 
 pub fn context(realm: &Arc<Realm>, key: &SecretKey) -> Context {
-    let caller = Caller { key: key.public(), name: "founder".into() };
+    let caller = Caller::new(key.public(), "founder");
     let authority = Arc::new(Founder(Arc::clone(realm), key.clone()));
     Context { caller, read: Freshness::Local, authority }
 }

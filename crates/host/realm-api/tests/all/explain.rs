@@ -3,7 +3,10 @@
 
 use crate::common::{self, World, key, output};
 use althing_protocol::{Hash, Kind, sys, v1};
+use althing_realm::Options;
 use althing_realm_api::{BytesShown, ShownExplanation, explanation_json, show_explanation};
+use althing_testing::until;
+use serde_json::json;
 use std::sync::Arc;
 
 async fn explain(world: &World, index: u64) -> ShownExplanation {
@@ -141,6 +144,46 @@ async fn a_snapshot_shortens_the_replay() {
             Arc::clone(&world.realm).explain(index, None, show_explanation).await.unwrap_err();
         assert_eq!(error.kind, Kind::NotFound);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_recent_entry_is_explained_after_the_log_was_cut() {
+    let world = World::with(|options| Options { log_bytes_keep: 8 << 20, ..options }).await;
+    until("the log is cut", async || {
+        output(&world.run(sys::put("/ballast", vec![7; 256 << 10])).await);
+        world.realm.first_kept().unwrap() > 1
+    })
+    .await;
+    let index = world.run(sys::put("/a", "new")).await.index;
+    let told = explain(&world, index).await;
+    assert_eq!(told.agrees, Some(true));
+    assert!(told.replayed_from + 1 >= world.realm.first_kept().unwrap());
+}
+
+#[tokio::test]
+async fn a_long_value_is_shown_from_just_before_its_change() {
+    let world = World::new().await;
+    let value = |state: &str| format!("{}, state: {state}", "ä".repeat(2_000));
+    output(&world.run(sys::put("/a", value("booked"))).await);
+    let index = world.run(sys::put("/a", value("cancelled"))).await.index;
+    let write = explain(&world, index).await.instructions.remove(0).writes.remove(0);
+    assert_eq!(write.differs.map(|it| (it.offset, it.bytes)), Some((4_009, 7)));
+    let (old, new) = (write.old.unwrap(), write.new.unwrap());
+    assert_eq!(old.text.unwrap(), value("booked")[old.offset as usize..]);
+    assert!(new.text.unwrap().ends_with("ää, state: cancelled") && new.offset == old.offset);
+}
+
+#[tokio::test]
+async fn the_audit_of_a_program_lists_its_calls() {
+    let world = World::new().await;
+    deploy(&world).await;
+    output(&world.run(increment(1)).await);
+    output(&world.run(sys::put("/counter", "1")).await);
+    let input = json!({"path": "counter"});
+    let page =
+        common::call(&world.realm, &world.founder, "query:audit.list.v1", input).await.unwrap();
+    let methods = page["records"].as_array().unwrap().iter().map(|record| &record["method"]);
+    assert_eq!(Vec::from_iter(methods), ["stage", "activate", "increment"]);
 }
 
 #[tokio::test]

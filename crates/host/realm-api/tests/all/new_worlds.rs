@@ -1,10 +1,10 @@
-//! Tests that a semantics 1 realm rejects images that require semantics 2.
+//! Tests that a realm with old semantics takes no images until it has switched.
 
 use crate::{
     common::{call, output},
     nodes::{found_at, founder, run},
 };
-use althing_protocol::{Kind, sys, v1};
+use althing_protocol::{Cause, SEMANTICS, sys, v1};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -15,7 +15,7 @@ async fn intake_reports_the_required_switch_and_writes_no_entry() {
     run(&realm, sys::put("/before", "1")).await;
     let head = realm.head();
     let mut stages = Vec::new();
-    for (program, words) in [("wc", "imports `capsules`"), ("placement", "a placement program")] {
+    for program in ["wc", "placement"] {
         let component = althing_testing::component(&format!("guests/{program}"));
         let stage = sys::stage(&v1::Stage {
             program: program.into(),
@@ -24,19 +24,16 @@ async fn intake_reports_the_required_switch_and_writes_no_entry() {
             signature: None,
         });
         let error = realm.submit_as(&founder(), vec![stage.clone()]).await.unwrap_err();
-        assert_eq!(error.kind, Kind::Conflict, "{error}");
-        for words in [words, "`althing semantics 2` switches it"] {
-            assert!(error.message.contains(words), "{error}");
-        }
+        assert!(error.is(Cause::SemanticsTooOld), "{error}");
         stages.push(stage);
     }
     // The node may append an entry announcing its address at any time.
     for entry in realm.entries(head.index + 1, 100, usize::MAX).await.unwrap() {
-        let summary = althing_realm_api::show_entry(&entry).unwrap().summary;
+        let summary = althing_realm_api::show_entry(&realm, &entry).unwrap().summary;
         assert!(!summary.contains("stage"), "{summary}");
     }
 
-    call(&realm, &founder(), "action:semantics.raise.v1", json!({"to": 2})).await.unwrap();
+    call(&realm, &founder(), "action:semantics.raise.v1", json!({"to": SEMANTICS})).await.unwrap();
     for stage in stages {
         output(&run(&realm, stage).await);
     }

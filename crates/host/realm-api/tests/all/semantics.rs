@@ -4,7 +4,7 @@ use crate::{
     common::{call, output},
     nodes::{found_at, founder, join, join_as, key, options, run, until, value},
 };
-use althing_protocol::{Batch, Kind, Result, capsules, decode, sign, sys, v1};
+use althing_protocol::{Batch, Kind, Result, decode, sign, sys, v1};
 use althing_realm::{Freshness, Options, Realm};
 use althing_realm_api::{show_entry, show_explanation};
 use serde_json::{Value, json};
@@ -105,7 +105,7 @@ async fn the_log_shows_explains_and_verifies_the_switch() {
     let before = run(&realm, sys::put("/a", "1")).await.index;
     let index = switch(&realm).await;
     let after = run(&realm, sys::put("/a", "2")).await.index;
-    let shown = show_entry(&realm.entries(index, 1, 1 << 20).await.unwrap()[0]).unwrap();
+    let shown = show_entry(&realm, &realm.entries(index, 1, 1 << 20).await.unwrap()[0]).unwrap();
     assert_eq!(shown.summary, "raised the semantics to 2");
     assert_eq!(shown.instructions[0].args, Some(json!({"to": 2, "anyway": false})));
     for index in [before, index, after] {
@@ -186,18 +186,6 @@ async fn members_are_repaired_and_join_across_the_switch() {
     for node in [first, second, third] {
         end(node).await;
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn capsule_calls_and_mount_writes_report_the_required_switch() {
-    let dir = tempfile::tempdir().unwrap();
-    let realm = found_at(dir.path(), 1).await;
-    let call = capsules::call(v1::Instruction::new("wc", "count", Vec::new()), vec!["/a".into()]);
-    for instruction in [call, capsules::write(&v1::Txn::default())] {
-        let error = realm.submit_as(&founder(), vec![instruction]).await.unwrap_err();
-        assert!(error.message.contains("`althing semantics 2` switches it"), "{error}");
-    }
-    end(realm).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -138,7 +138,7 @@ fn placement_is_a_name_or_a_program_with_arguments() {
         let error = Policy::parse(text).unwrap_err();
         assert!(error.message.contains(words), "{error}");
     }
-    // The field must be omitted when unset, since older releases reject it.
+    // A stored policy omits the field when it is unset.
     assert!(!serde_json::to_string(&Policy::default()).unwrap().contains("placement"));
 }
 
@@ -158,8 +158,8 @@ fn trigger_accepts_both_spellings_and_serialises_canonically() {
 #[test]
 fn a_plausible_looking_mistake_is_reported() {
     for (text, words) in [
-        ("compression:\u{a0}lz4\ndedupe: true\n", "line 1 has a no-break space"),
-        ("compression: “lz4”\n", "line 1 has curly quotes"),
+        ("compression:\u{a0}lz4\ndedupe: true\n", "compression:\u{a0}lz4"),
+        ("compression: “lz4”\n", "“lz4”"),
         ("transform:\n- name: a\n  image: file://a\n  args:\n    width:\n", "the value is missing"),
     ] {
         let error = Policy::parse(text).unwrap_err().message;

@@ -111,7 +111,7 @@ fn module_without_configure_ignores_args_with_a_warning() {
     assert_eq!(run(&plain, args, b"abc").output, b"abc");
     let notes = |images: &[Vec<u8>], lines: &str| {
         let chain = Host::new().chain(images, lines).unwrap();
-        String::from_iter(chain.unused_args().map(|(_, note)| note))
+        String::from_iter(chain.unused_args())
     };
     assert!(notes(&plain, args).contains("t0: its args are ignored"));
     assert_eq!(notes(&plain, ""), "");

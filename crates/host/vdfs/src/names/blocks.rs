@@ -98,7 +98,7 @@ impl Blocks {
         while !lines.is_empty() {
             let block = take_lines(&mut lines, block_bytes);
             let first = String::from_utf8_lossy(first_path(block));
-            let packed = lz4_flex::compress_prepend_size(block);
+            let packed = lz4_flex::block::compress_prepend_size(block);
             self.bytes += packed.len();
             self.packed.insert(first.into(), packed.into());
         }
@@ -131,7 +131,7 @@ fn without_controls(text: &str) -> String {
 }
 
 fn unpack(block: &[u8]) -> Result<Vec<u8>> {
-    lz4_flex::decompress_size_prepended(block).map_err(|error| {
+    lz4_flex::block::decompress_size_prepended(block).map_err(|error| {
         Error::internal(format!("search index: is damaged ({error}); restart this node"))
     })
 }

@@ -7,7 +7,7 @@ use althing_capsules::{
     moves::{MoveCheck, MoveInput, MoveStep, Route},
     path,
 };
-use althing_operations::{Context, Operation, with};
+use althing_operations::{Context, Operation, Paths, with};
 use althing_protocol::Result;
 use althing_realm::Freshness;
 use schemars::JsonSchema;
@@ -32,7 +32,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             on_sys(&["get", "put", "delete"], "from and to"),
             by_place,
             with(tree, Tree::move_files),
-        )
+        ).paths(Paths::of(&["from", "to"]).resumed_at("after"))
         .example(json!({"from": "/photos/trip/", "to": "/photos/Rome/"})),
     ]
 }

@@ -22,6 +22,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             by_place,
             with(tree, get),
         )
+        .paths(&["entry"])
         .example(json!({"entry": "/receipts/new.eml"})),
         Operation::query(
             "query:vdfs.list_entries.v1",
@@ -30,6 +31,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             |input: &ListInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(tree, list),
         )
+        .paths(&["path"])
         .example(json!({"path": "/receipts"})),
         Operation::query(
             api::VDFS_SEARCH,
@@ -38,6 +40,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             |input: &SearchInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(tree, search),
         )
+        .paths(&["path"])
         .example(json!({"path": "/receipts", "text": "bakery"})),
         Operation::query(
             api::VDFS_SEARCH_WORDS,
@@ -46,6 +49,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             |input: &WordsInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(tree, Tree::search_words),
         )
+        .paths(&["path"])
         .example(json!({"path": "/papers", "text": "ZX-448812"})),
     ]
 }

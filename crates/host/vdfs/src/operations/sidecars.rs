@@ -33,6 +33,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             by_place,
             with(tree, write),
         )
+        .paths(&["entry"])
         .example(json!({"entry": "/receipts/new.eml", "name": "note.txt", "data": "paid"})),
         Operation::query(
             api::VDFS_READ_SIDECAR,
@@ -41,6 +42,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             by_place,
             with(tree, read),
         )
+        .paths(&["entry"])
         .example(json!({"entry": "/receipts/new.eml", "name": "note.txt"})),
         Operation::query(
             api::VDFS_LIST_SIDECARS,
@@ -49,6 +51,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             by_place,
             with(tree, list),
         )
+        .paths(&["entry"])
         .example(json!({"entry": "/receipts/new.eml"})),
     ]
 }

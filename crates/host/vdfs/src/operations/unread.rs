@@ -30,6 +30,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             |input: &UnreadInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(tree, count),
         )
+        .paths(&["path"])
         .example(json!({"path": "/receipts", "namespace": "receipts"})),
     ]
 }

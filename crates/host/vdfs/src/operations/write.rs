@@ -24,6 +24,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             by_place,
             with(tree, create),
         )
+        .paths(&["path"])
         .example(json!({"name": "Bread", "path": "receipts/new.eml", "entry_type": "Mail"})),
         Operation::local_action(
             api::VDFS_UPDATE_METADATA,
@@ -32,6 +33,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             by_place,
             with(tree, Tree::update_metadata),
         )
+        .paths(&["entry"])
         .example(
             json!({"entry": "/receipts/new.eml", "namespace": "tax", "fields": {"year": 2026}}),
         ),
@@ -42,6 +44,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             by_place,
             with(tree, rename),
         )
+        .paths(&["entry", "to"])
         .example(json!({"entry": "/receipts/new.eml", "to": "/receipts/bread.eml"})),
         Operation::local_action(
             "action:vdfs.delete_entry.v1",
@@ -50,6 +53,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             by_place,
             with(tree, delete),
         )
+        .paths(&["entry"])
         .example(json!({"entry": "/receipts/new.eml"})),
     ]
 }

@@ -104,9 +104,7 @@ impl Search {
     }
 
     fn add_unread(&self, page: &mut WordMatches, index: &Blocks) -> Result<()> {
-        let may = |grant: RequiredGrant| {
-            self.context.authority.allow(&self.context.caller, &grant).is_ok()
-        };
+        let may = |grant: RequiredGrant| self.context.may(&grant);
         let may_use_ocr = may(RequiredGrant::new("node", "ocr"));
         for path in index.candidates(&self.folder, "", &[]) {
             let path = path?;

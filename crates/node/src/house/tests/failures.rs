@@ -58,14 +58,14 @@ fn clock_is_reported_wrong_only_if_a_majority_agrees_on_the_time() {
 }
 
 #[test]
-fn outlook_is_unknown_if_members_run_an_older_release() {
-    let older = |facts: &mut Facts| {
+fn outlook_is_unknown_if_members_do_not_report() {
+    let unreported = |facts: &mut Facts| {
         for id in [2, 3] {
             live(facts, id).reaches = None;
             facts.reports.remove(&(id as u64));
         }
     };
-    let told = told(older, 3);
+    let told = told(unreported, 3);
     assert_eq!(told[0], "Nothing needs you, as far as this machine can tell.");
     assert!(told[1].starts_with("3 machines agree. Whether one may fail is unknown: "), "{told:?}");
 }

@@ -60,10 +60,11 @@ fn silence(facts: &mut Facts, id: usize, us: u64) {
     (live.silent_ms, live.heard_ms_ago) = (Some(us / 1_000), Some(us / 1_000));
 }
 
-fn unfit(facts: &mut Facts, id: usize, why: &str, us: u64) {
+fn unfit(facts: &mut Facts, id: usize, cause: UnfitCause, why: &str, us: u64) {
     let member = &mut facts.members[id - 1];
     member.unfit_since_us = Some(NOW_US - us);
-    member.shown.live.as_mut().unwrap().unfit = Some(why.into());
+    let live = member.shown.live.as_mut().unwrap();
+    (live.unfit, live.unfit_cause) = (Some(why.into()), Some(cause.name().into()));
 }
 
 /// Renders the status as lines: the headline, the rest of the summary, then each problem in full.
@@ -207,9 +208,10 @@ fn an_election_is_a_problem_only_if_it_takes_too_long() {
 
 #[test]
 fn faults_that_a_machine_reports_are_shown() {
-    for (id, why, us, expected) in [
+    for (id, cause, why, us, expected) in [
         (
             1,
+            UnfitCause::DiskLow,
             "too little of its disk is free",
             0,
             "member-1-disk: The disk of kitchen-pi is nearly full. Only 120 MiB are free. It refuses writes until \
@@ -217,6 +219,7 @@ fn faults_that_a_machine_reports_are_shown() {
         ),
         (
             2,
+            UnfitCause::DiskLow,
             "too little of its disk is free",
             0,
             "member-2-disk: The disk of desktop is nearly full. It refuses writes until there is more \
@@ -224,6 +227,7 @@ fn faults_that_a_machine_reports_are_shown() {
         ),
         (
             2,
+            UnfitCause::WrongClock,
             "its clock is 61 s ahead of that of the majority; set it right",
             0,
             "member-2-clock: The clock of desktop is wrong. Its clock is 61 s ahead of that of the \
@@ -232,17 +236,22 @@ fn faults_that_a_machine_reports_are_shown() {
         ),
         (
             3,
+            UnfitCause::AwaitsImage,
             "it waits for image abc",
             2 * MINUTE_US,
             "member-3-unfit: attic cannot lead. It waits for image abc. Check its node's messages, then restart it. \
              [-]",
         ),
     ] {
-        assert_eq!(told(|facts| unfit(facts, id, why, us), 3)[2..], [expected]);
+        assert_eq!(told(|facts| unfit(facts, id, cause, why, us), 3)[2..], [expected]);
     }
-    let short = |facts: &mut Facts| unfit(facts, 3, "it waits for image abc", MINUTE_US / 6);
+    let short = |facts: &mut Facts| {
+        unfit(facts, 3, UnfitCause::AwaitsImage, "it waits for image abc", MINUTE_US / 6)
+    };
     assert_eq!(told(short, 3)[0], "All is well.");
-    let compiles = |us| move |facts: &mut Facts| unfit(facts, 3, "it compiles image abc", us);
+    let compiles = |us| {
+        move |facts: &mut Facts| unfit(facts, 3, UnfitCause::Compiling, "it compiles image abc", us)
+    };
     assert_eq!(told(compiles(30 * MINUTE_US), 3)[0], "All is well.");
     assert!(told(compiles(61 * MINUTE_US), 3)[2].starts_with("member-3-unfit"));
 }
@@ -282,7 +291,7 @@ fn dead_letters_are_reported_until_the_newest_is_a_day_old() {
 fn status_describes_each_machines_role() {
     let mut facts = well(5);
     silence(&mut facts, 2, 51_000_000);
-    unfit(&mut facts, 3, "its clock is wrong", 0);
+    unfit(&mut facts, 3, UnfitCause::WrongClock, "its clock is wrong", 0);
     facts.members[3].shown.live.as_mut().unwrap().behind = Some(48_000);
     facts.members[4].shown.role = "learner".into();
     facts.members[4].shown.live.as_mut().unwrap().is = "learner".into();

@@ -2,7 +2,7 @@
 
 use crate::admission::Permit;
 use crate::host::Host;
-use crate::server::{http::parameters, refusal::Refusal};
+use crate::server::{etag::is_cached, http::parameters, refusal::Refusal};
 use althing_capsules::{Found, WHOLE, download};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
@@ -52,7 +52,7 @@ pub(crate) async fn send(
     let path = &capsule.path;
     let etag = format!("\"{}\"", found.version());
     let text = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
-    if text(header::IF_NONE_MATCH).is_some_and(|known| known.contains(&etag)) {
+    if is_cached(&head.headers, &etag) {
         return Ok((StatusCode::NOT_MODIFIED, [(header::ETAG, etag)]).into_response());
     }
     let wanted =

@@ -8,7 +8,7 @@ use super::{
     admitted::Admitted,
     refusal::{Refusal, Reply},
 };
-use althing_operations::Freshness;
+use althing_operations::{Freshness, GrantCheck};
 use althing_protocol::{Error, Result};
 use axum::Json;
 use axum::extract::Request;
@@ -32,14 +32,14 @@ pub(super) async fn serve(
     let (head, body) = request.into_parts();
     let answer = match head.method {
         Method::GET | Method::HEAD => {
-            host.stream("capsule.get", caller, |context, place| {
+            host.stream("capsule.get", caller, GrantCheck::BeforeAnswer, |context, place| {
                 get::get(&host, context, place, &path, &head)
             })
             .await
         }
         Method::PUT => {
             let put = |context, place| put::put(&host, context, place, &path, &head, body);
-            host.stream("capsule.put", caller, put).await
+            host.stream("capsule.put", caller, GrantCheck::Once, put).await
         }
         Method::DELETE => {
             let NoParameters {} = parameters(&head.uri)?;

@@ -9,10 +9,10 @@ use althing_client::Client;
 use althing_operations::{Freshness, Nothing};
 use althing_protocol::{Error, Kind, Result};
 
-/// Returns the camera folders that the caller may list. An older node has none.
+/// Returns the camera folders that the caller may list.
 pub async fn camera_folders(client: &Client, read: Freshness) -> Result<Vec<CameraFolder>> {
     match client.send(CAMERA_LIST, &Nothing {}, read).await {
-        Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => Ok(Vec::new()),
+        Err(error) if error.kind == Kind::Denied => Ok(Vec::new()),
         listed => Ok(listed?.folders.into()),
     }
 }

@@ -2,7 +2,7 @@
 
 use super::super::compare::Extent;
 use althing_operations::{actor::canonical, present};
-use althing_protocol::{ActorId, Error, Result, json, limits, parser_words, read_text};
+use althing_protocol::{ActorId, Error, Result, json, limits, read_text, yaml_words};
 use serde::Deserialize;
 use serde_json::Value;
 use serde_saphyr::Spanned;
@@ -146,7 +146,7 @@ impl Scenario {
 
     fn parse(path: &Path, text: &str) -> Result<Self> {
         let written: Written =
-            serde_saphyr::from_str(text).map_err(|e| Error::invalid(parser_words(text, e)))?;
+            serde_saphyr::from_str(text).map_err(|e| Error::invalid(yaml_words(e)))?;
         let mut actors = BTreeMap::new();
         for (id, actor) in written.actors {
             let id = ActorId::new(id)?.to_string();
@@ -262,8 +262,8 @@ fn as_stored(what: &str, value: &Value) -> Result<Value> {
     json::parse(what, &as_sent(what, value, limits::ACTOR_STATE_BYTES_MAX)?)
 }
 
-/// Rejects numbers that may have been integers wider than 64 bits. The YAML parser turns them into doubles, losing
-/// their last digits.
+/// Rejects numbers that may have been integers wider than 64 bits. The YAML parser refuses those of up to 128 bits
+/// itself, but turns wider ones into doubles, losing their last digits.
 fn check_digits(what: &str, value: &Value) -> Result<()> {
     match value {
         Value::Number(number) if number.is_f64() => match number.as_f64() {
@@ -332,6 +332,7 @@ mod tests {
     #[test]
     fn an_invalid_scenario_is_rejected_with_its_line_number() {
         let two = "actors: {a: , b: }\n";
+        let wide = "9".repeat(40);
         for (text, words) in [
             ("", "end of input"),
             ("steps: [{contains: {}}]", "every state"),
@@ -347,9 +348,16 @@ mod tests {
             ("steps:\n- {send: {a: 1, a: 2}}", "a"),
             ("steps:\n- {send: 9007199254740993}", "line 2: send: number"),
             ("steps:\n- {send: .nan}", "line 2"),
-            ("steps:\n- {send: 12345678901234567890123}", "line 2: send: number"),
-            ("steps:\n- {send: [{a: -9223372036854775809}]}", "loses digits"),
-            ("steps:\n- {contains: {a: 12345678901234567890123}}", "line 2: state: number"),
+            (
+                "steps:\n- {send: 12345678901234567890123}",
+                "line 2 column 10: JSON number out of range",
+            ),
+            (
+                "steps:\n- {send: [{a: -9223372036854775809}]}",
+                "line 2 column 15: JSON number out of range",
+            ),
+            (&format!("steps:\n- {{send: [{{a: -{wide}}}]}}"), "loses digits"),
+            (&format!("steps:\n- {{contains: {{a: {wide}}}}}"), "line 2: state: number"),
             ("actors: {a: {state: 1e+30}}\nsteps: [{send: 1}]", "state of a: number"),
             ("steps:\n- {contains: 1, logs: [never]}", "need `send`"),
             ("steps:\n- {contains: 1, letters: []}", "need `send`"),

@@ -5,6 +5,7 @@ use crate::Result;
 use serde::de::DeserializeOwned;
 
 const VISITOR: &str = "althing-visitor";
+const VISITOR_NAME: &str = "althing-visitor-name";
 const HOOK: &str = "althing-hook";
 
 /// An HTTP request. The methods that parse its body fail with a [`bad_request`].
@@ -15,6 +16,7 @@ pub struct Request {
     query: Fields,
     headers: Fields,
     visitor: Option<String>,
+    visitor_name: Option<String>,
     hook: Option<String>,
     body: Vec<u8>,
 }
@@ -45,9 +47,14 @@ impl Request {
         &self.headers
     }
 
-    /// The name of the signed-in person, or `None` for a webhook.
+    /// The id of the signed-in person, or `None` for a webhook.
     pub fn visitor(&self) -> Option<&str> {
         self.visitor.as_deref()
+    }
+
+    /// What the signed-in person is called. Show this, but decide by [`Self::visitor`], because a name can change.
+    pub fn visitor_name(&self) -> Option<&str> {
+        self.visitor_name.as_deref().or(self.visitor())
     }
 
     /// The label of the webhook, or `None` for a person.
@@ -96,6 +103,7 @@ impl Request {
             query: Fields::parse_form(query),
             headers: Fields::default(),
             visitor: None,
+            visitor_name: None,
             hook: None,
             body: Vec::new(),
         }
@@ -106,6 +114,8 @@ impl Request {
         let name = name.to_ascii_lowercase();
         if name == VISITOR {
             self.visitor = Some(percent::decode(value));
+        } else if name == VISITOR_NAME {
+            self.visitor_name = Some(percent::decode(value));
         } else if name == HOOK {
             self.hook = Some(percent::decode(value));
         }

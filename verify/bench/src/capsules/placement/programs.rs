@@ -90,7 +90,7 @@ fn snapshots(bench: &mut Bench, node: &Node) -> Result<()> {
     let client = bench.runtime.block_on(node.client(None))?;
     let seed = bench.place("seed");
     fs::write(&seed, "one capsule with many names")?;
-    node.althing(&["capsule", "put", &seed.to_string_lossy(), "/zfs/seed/file"])?;
+    node.althing(&["file", "put", &seed.to_string_lossy(), "/zfs/seed/file"])?;
     let get = json!({"program": "zfs", "method": "get", "args": {"path": "/zfs/seed/file"}});
     let seed =
         bench.runtime.block_on(client.call("query:program.query.v1", get, Freshness::Local))?;

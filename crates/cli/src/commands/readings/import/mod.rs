@@ -6,9 +6,7 @@ mod send;
 
 use crate::{commands::job, prelude::*, values::Source};
 use althing_node::outputs::readings::Imported;
-use althing_readings::csv_file::{
-    self, Choices, Encoding, Mark, Order, Series, Sheet, Spelling, Text, Zone,
-};
+use althing_readings::csv_file::{self, Choices, Encoding, Mark, Order, Series, Sheet, Text, Zone};
 use std::{path::Path, time::UNIX_EPOCH};
 
 /// Maximum file size. For scale, a year of ten series sampled every 5 s is about 400 MiB.
@@ -42,7 +40,7 @@ pub(crate) struct Args {
     /// The decimal mark in numbers like 1,234
     #[arg(long, value_name = "MARK", value_parser = job::one_of::<Mark>(["point", "comma"]))]
     decimal: Option<Mark>,
-    /// The file's encoding, like windows-1251 or gbk [default: detect UTF-8, UTF-16 or Windows-1252]
+    /// The file's encoding, like windows-1251 or gbk [default: by its byte order mark, else UTF-8 or Windows-1252]
     #[arg(long, value_name = "NAME", value_parser = Encoding::parse)]
     encoding: Option<Encoding>,
     /// Set or override the unit of a column or series; may be repeated
@@ -59,7 +57,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         args;
     let name = if file == "-" { "stdin" } else { file.as_str() };
     let bytes = Source::file_or_stdin(&file).read(FILE_BYTES_MAX)?;
-    let text = Text::decode(name, bytes, encoding)?;
+    let text = Text::decode(name, &bytes, encoding)?;
+    drop(bytes);
     let stem = Path::new(name).file_stem().unwrap_or_default().to_string_lossy().into_owned();
     let now_us = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
     let machine_zone = althing_context::zone::Zone::of_machine()
@@ -70,7 +69,6 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let mut sheet = Sheet::read(&text.content, &choices)
         .map_err(|fault| Error::invalid(format!("{name}: {fault}")))?;
     sheet.notes.extend(text.note);
-    keep_released_names(context, &mut sheet, &text.content, choices, dry_run).await?;
     drop(text.content);
 
     let mut imported = None;
@@ -85,43 +83,6 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         }
     }
     context.out.show(&document(&sheet, imported), || report(&sheet, imported))
-}
-
-/// Reuses the series names from an older release if it has already imported this file.
-async fn keep_released_names(
-    context: &Context,
-    sheet: &mut Sheet,
-    text: &str,
-    choices: Choices,
-    dry_run: bool,
-) -> Result<()> {
-    let has_accent = |text: &str| text.contains(|c: char| c >= 'À');
-    if !has_accent(&choices.stem) && !sheet.series.iter().any(|series| has_accent(&series.column)) {
-        return Ok(());
-    }
-    let Ok(released) = Sheet::read(text, &Choices { spelling: Spelling::Released, ..choices })
-    else {
-        return Ok(());
-    };
-    let remote = match context.remote().await {
-        // A dry run works without a node.
-        Err(_) if dry_run => return Ok(()),
-        remote => remote?,
-    };
-    for (series, old) in sheet.series.iter_mut().zip(released.series) {
-        if old.name != series.name && old.column == series.column {
-            let found = none_if(
-                &[Kind::NotFound, Kind::Denied],
-                super::read(&remote, Some(&old.name)).await,
-            )?;
-            if found.is_some_and(|found| {
-                found.readings.iter().any(|reading| reading.series == old.name)
-            }) {
-                series.name = old.name;
-            }
-        }
-    }
-    Ok(())
 }
 
 fn document(sheet: &Sheet, imported: Option<Imported>) -> Value {

@@ -40,7 +40,7 @@ fn pin(client: &Client, request: &Request) -> Result<Response> {
     if text.is_empty() || text.chars().count() > TEXT_CHARS_MAX {
         return Err(bad_request(format!("The text must have 1 to {TEXT_CHARS_MAX} characters.")));
     }
-    let message = json!({"text": text, "by": request.visitor().or(request.hook())});
+    let message = json!({"text": text, "by": request.visitor_name().or(request.hook())});
     let value = Some(message.to_string());
     client.send(&ops::KvPut { key: Some(KEY.into()), value, ..Default::default() })?;
     Response::json(&message)

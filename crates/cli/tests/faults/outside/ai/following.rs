@@ -44,7 +44,7 @@ async fn existing_new_and_changed_files_are_indexed_across_leader_changes() {
     until_found(user, "a ship", "/b/boat.txt").await;
     user.deploy("zfs");
     user.says(&["zfs", "adopt", "/b", "--yes"]);
-    assert!(user.says(&["capsule", "get", "/zfs/b/boat.txt"]).contains("sailors"));
+    assert!(user.says(&["file", "get", "/zfs/b/boat.txt"]).contains("sailors"));
 
     user.says(&["models", "remove", "embeddings"]);
     assert_eq!(indexing_grants(user), [""; 0]);

@@ -46,7 +46,7 @@ async fn node_without_models_forwards_to_a_member_that_has_them() {
 
     // The other member reads the PDF, and computes the embeddings.
     let pdf = althing_receipt_samples::sample(1, 1).unwrap();
-    assert_eq!(small.run_with(&["capsule", "put", "-", "/a/scan"], &pdf.bytes).code, 0);
+    assert_eq!(small.run_with(&["file", "put", "-", "/a/scan"], &pdf.bytes).code, 0);
     let read = ["ocr", "--capsule", "/a/scan"];
     assert_eq!(small.says(&read), cluster.machines[1].user.says(&read));
     let indexed = small.json(&["ai", "index", "/a"]);
@@ -67,7 +67,7 @@ async fn only_one_member_needs_the_models_binary() {
     let pdf = althing_receipt_samples::sample(1, 1).unwrap();
     let read = ["ocr", "--capsule", "/scan"];
     let board = &cluster.machines[0].user;
-    assert_eq!(board.run_with(&["capsule", "put", "-", "/scan"], &pdf.bytes).code, 0);
+    assert_eq!(board.run_with(&["file", "put", "-", "/scan"], &pdf.bytes).code, 0);
     refuses(board, &read, "conflict", "althing-models is missing");
 
     cluster.add_as("learner", Machine::new(&[])).await;

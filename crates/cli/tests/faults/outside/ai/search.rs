@@ -10,7 +10,7 @@ const SET: &str = "action:vdfs.set_embeddings.v1";
 const SEARCH: &str = "query:vdfs.search_similar.v1";
 
 pub(super) fn put(user: &User, path: &str, bytes: impl AsRef<[u8]>) {
-    assert_eq!(user.run_with(&["capsule", "put", "-", path], bytes.as_ref()).code, 0);
+    assert_eq!(user.run_with(&["file", "put", "-", path], bytes.as_ref()).code, 0);
 }
 
 pub(super) fn paths(user: &User, args: &[&str]) -> Vec<String> {
@@ -94,8 +94,8 @@ fn grants_decide(user: &User) {
 }
 
 fn an_embedding_follows_its_entry(user: &User) {
-    user.says(&["capsule", "mv", "/open/1.txt", "/garage/1.txt"]);
-    user.says(&["capsule", "rm", "/open/2.txt"]);
+    user.says(&["file", "mv", "/open/1.txt", "/garage/1.txt"]);
+    user.says(&["file", "rm", "/open/2.txt"]);
     assert_eq!(paths(user, &["car repair"]), ["/garage/1.txt", "/closed/3.txt"]);
     put(user, "/garage/1.txt", "Ann waters the roses; write to ann@example.org.");
     assert_eq!(user.json(&["search", "car repair"])["outdated"], 1);

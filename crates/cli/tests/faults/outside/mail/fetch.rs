@@ -103,7 +103,9 @@ async fn fetch_requires_grants_and_cannot_run_concurrently() {
     }
     assert!(machine.user.says(&["mail"]).contains("its settings are damaged"));
     let one_more = ["mail", "connect", "more", &server.address, "--credential", "home"];
-    assert!(machine.user.fails(&one_more).2.contains("limit of 64 accounts"));
+    assert!(
+        machine.user.fails(&[&one_more[..], &INBOX].concat()).2.contains("limit of 64 accounts")
+    );
     assert!(!machine.user.says(&["grants"]).contains("/receipts/mail"));
 }
 
@@ -132,4 +134,39 @@ async fn extension_fetches_mail_using_a_credential_handle() {
     // A server chosen by the extension needs a grant if it is on the local network.
     assert!(answers[1].contains("node/http_private"), "{answers:?}");
     assert!(answers[2].contains("/post/2025-03-04-"), "{answers:?}");
+}
+
+#[tokio::test]
+async fn a_mailbox_needs_a_folder_and_its_inbox_a_private_place() {
+    let machine = alone(&[]).await;
+    let server = Dovecot::start(machine.address, &[]);
+    log_in(&machine, &server.address, "sesame");
+    server.deliver("INBOX", "1", letter(1));
+    server.folder("Ums&AOQ-tze");
+    let user = &machine.user;
+    let connect =
+        |more: &[&str]| user.run(&[&["mail", "connect", "home", &server.address], more].concat());
+
+    let refused = connect(&[]).err;
+    assert!(refused.contains("needs a folder") && refused.contains("Umsätze"), "{refused}");
+    let refused = connect(&["--folder", "inbox"]).err;
+    assert!(refused.contains("others could read the whole inbox"), "{refused}");
+    assert_eq!(capsules(&machine, "/receipts"), 0);
+
+    user.says(&["private", "add", "/anna", "local"]);
+    assert_eq!(connect(&["--folder", "INBOX", "--to", "/anna/mail"]).code, 0);
+    until("the letter is stored", async || capsules(&machine, "/anna/mail") == 1).await;
+    assert!(!user.run(&["status"]).out.contains("whole inbox"));
+
+    // Another folder must not send the private mail to the household's receipts.
+    assert!(user.says(&["mail", "connect", "home", "--folder", "Umsätze"]).contains("/anna/mail"));
+    user.says(&["token", "new", "ann", "--role", "household"]);
+    user.says(&["private", "add", "/ann", "ann"]);
+    for slip in
+        [&["--to", "/ana/mail"][..], &["--to", "/ann/mail"], &["--folder", "Umsätze", "--replace"]]
+    {
+        let refused = connect(slip).err;
+        assert!(refused.contains("its mail is private in /anna/mail"), "{refused}");
+    }
+    assert!(!user.says(&["grants"]).contains("/receipts/mail"));
 }

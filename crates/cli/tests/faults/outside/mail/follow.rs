@@ -13,7 +13,7 @@ async fn account_is_followed_by_one_node_and_fails_over() {
     first.user.says(&["grant", "any", "sys/delete", "--prefix", "/.althing"]);
     // No poll happens during this test, so only IDLE can deliver the mail.
     let connect = ["mail", "connect", "home", &server.address, "--every", "25m", "--lease", "5s"];
-    first.user.says(&connect);
+    first.user.says(&[&connect[..], &INBOX].concat());
     until_account(first, "is_pushed", true).await;
     server.deliver("INBOX", "1", letter(1));
     until_account(first, "mails", 1).await;
@@ -51,7 +51,7 @@ async fn wrong_password_is_reported_as_a_problem_but_a_server_timeout_is_not() {
     let http = machine.http();
     log_in(&machine, &server.address, "barley");
     let connect = ["mail", "connect", "home", &server.address, "--every", "1s", "--silence", "2s"];
-    let _ = machine.user.run(&connect);
+    let _ = machine.user.run(&[&connect[..], &INBOX].concat());
     until_account(&machine, "state", "reconnect").await;
     assert!(http.needs("mail-home"));
     let status = machine.user.says(&["status"]);

@@ -19,7 +19,7 @@ async fn each_receipt_is_imported_once_despite_kills_during_fetches() {
     let server = Dovecot::start(machine.address, &[]);
     log_in(&machine, &server.address, "sesame");
     machine.user.says(&["extension", "install", RECEIPTS, "--grant", "all"]);
-    let mut fetch = vec!["mail", "fetch", "home", &server.address];
+    let mut fetch = vec!["mail", "fetch", "home", &server.address, "--shared"];
     fetch.extend(FOLDERS.iter().flat_map(|folder| ["--folder", folder]));
     let mut sent = 0;
     let mut deliver = || {

@@ -24,6 +24,8 @@ use tempfile::TempDir;
 
 const FETCH: &str = "action:mail.fetch.v1";
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples/dovecot.sh");
+/// The flags that fetch the whole inbox for everybody.
+const INBOX: [&str; 3] = ["--folder", "INBOX", "--shared"];
 /// A fixed port is safe, because each test machine has its own IP address.
 const PORT: u16 = 3143;
 
@@ -94,7 +96,7 @@ fn letter(number: usize) -> String {
 
 /// Stores the credential `home`.
 fn log_in(machine: &Machine, address: &str, password: &str) {
-    let store = ["credentials", "store", "home", "--for", address, "--user", "anna"];
+    let store = ["credentials", "store", "home", "--for", address, "--user", "anna", "--replace"];
     let ran = machine.user.run_with(&store, password.as_bytes());
     assert_eq!(ran.code, 0, "{ran:?}");
 }
@@ -102,7 +104,10 @@ fn log_in(machine: &Machine, address: &str, password: &str) {
 /// Builds a request to fetch into `/post`, with extra source settings from `more`.
 fn input(address: &str, mut more: Value) -> Value {
     (more["address"], more["credential"]) = (address.into(), "home".into());
-    more["path"] = "/post".into();
+    (more["path"], more["shared"]) = ("/post".into(), true.into());
+    if more.get("folders").is_none() {
+        more["folders"] = json!(["INBOX"]);
+    }
     json!({"account": "home", "source": more})
 }
 

@@ -89,7 +89,7 @@ async fn all_mail_is_fetched_from_a_limited_server_even_with_an_old_cursor() {
     let machine = alone(&[]).await;
     let newest = Mailbox { uids: (1_008..=1_012).collect(), ..Mailbox::default() };
     let (http, (address, mailbox)) = (machine.http(), newest.serve(&machine));
-    // Produce the cursor that an older version would have left.
+    // Produce a cursor that was made without regard to the limit.
     assert_eq!(counts(&http.call(FETCH, input(&address, json!({})))), (5, 0));
     *mailbox.lock().unwrap() =
         Mailbox { uids: (1_001..=1_012).collect(), limit: Some(5), ..Mailbox::default() };

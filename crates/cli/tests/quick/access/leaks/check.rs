@@ -42,7 +42,7 @@ impl Run {
         assert!(faults.is_empty(), "{}", faults.join("\n"));
     }
 
-    fn may_see(&self, name: &str, planted: &Planted) -> bool {
+    pub(super) fn may_see(&self, name: &str, planted: &Planted) -> bool {
         let is_witness = planted.witnesses.contains(name);
         let shows =
             |path| self.rules.reads(name, path) && (is_witness || self.rules.holds(name, path));
@@ -60,7 +60,12 @@ impl Run {
         gone.flat_map(Planted::paths).collect()
     }
 
-    fn leaks(&self, name: &str, finds: &Finds, may_see: impl Fn(&Planted) -> bool) -> Vec<String> {
+    pub(super) fn leaks(
+        &self,
+        name: &str,
+        finds: &Finds,
+        may_see: impl Fn(&Planted) -> bool,
+    ) -> Vec<String> {
         let mut leaks = Vec::new();
         for (number, request) in finds {
             let planted = &self.planted[*number];

@@ -1,5 +1,5 @@
-//! Randomised test for data leaks. Generates users, grants and expiries, and embeds a marker in every name, value, file,
-//! picture and app. It moves, deletes and destroys files, renames shared folders, reuses names, takes snapshots and
+//! Randomised test for data leaks. Generates users, devices, grants and expiries, and embeds a marker in every name, value, file,
+//! picture and app. It moves, deletes and destroys files, renames shared folders, reuses the names of files and people, takes snapshots and
 //! truncates the log, then tries every request with every token. Paths come in both Unicode forms.
 //!
 //! Invariant: a marker is only returned to callers that [`Rules`] allows. `ALTHING_MODEL_SEED` sets the first seed, and
@@ -7,6 +7,7 @@
 
 mod apps;
 mod check;
+mod cut_off;
 mod people;
 mod planting;
 mod sharing;
@@ -48,6 +49,8 @@ const STEPS: [fn(&mut Run); 9] = [
 ];
 /// A user who has the household role for the entire run.
 const ELDER: &str = "person0";
+/// A person who is removed, and whose name somebody else then has.
+const NAMESAKE: &str = "robin";
 /// A folder that is never made private.
 const OPEN: &str = "/attic";
 
@@ -122,7 +125,10 @@ fn data_is_returned_only_to_authorised_readers() {
 
 impl Run {
     fn new(seed: u64) -> Self {
-        let home = Home::new();
+        Self::in_home(Home::new(), seed)
+    }
+
+    fn in_home(home: Home, seed: u64) -> Self {
         let random = StdRng::seed_from_u64(seed);
         // The owner plants markers in private folders too.
         let mut drive = home.s3_token("drive", "--grant sys/*");
@@ -156,6 +162,7 @@ impl Run {
     fn play(&mut self, sharing: Sharing, hiding: Route) {
         self.add_member("household");
         self.add_member("reader");
+        self.does(format!("person add {NAMESAKE} --out {NAMESAKE}"));
         self.install_apps();
         let early = self.plant_file(OPEN);
         self.remove(&early);
@@ -184,6 +191,9 @@ impl Run {
         self.hide_photos(hiding);
         self.reuse_names(sharing);
         self.automate();
+        // A new device has the history of its person.
+        self.add_devices(ELDER);
+        self.replace_namesake();
         // The newest token has the widest grant, but no access to history.
         self.add_member("household");
         self.note_witnesses();

@@ -1,6 +1,6 @@
 //! The steps that change who may read: people, grants, roles and private folders.
 
-use super::{ELDER, Run};
+use super::{ELDER, NAMESAKE, Run, marker};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom, SliceRandom},
@@ -30,16 +30,17 @@ impl Run {
         name
     }
 
-    pub(super) fn add_member(&mut self, role: &str) {
+    pub(super) fn add_member(&mut self, role: &str) -> String {
         let name = self.token(&format!("--role {role}"));
-        self.rules.roles.insert((name, format!("role:{role}")));
+        self.rules.roles.insert((name.clone(), format!("role:{role}")));
+        name
     }
 
     pub(super) fn add_person(&mut self) {
         let folder = self.folder();
         let is_private = self.rules.is_private(folder);
         let right = match self.random.random_range(0..4) {
-            0 => return self.add_member("household"),
+            0 => return drop(self.add_member("household")),
             1 if !is_private => {
                 let guest = self.token(&format!("--role guest --ttl 1h --prefix {folder}"));
                 return self.rules.share(&guest, folder);
@@ -67,6 +68,36 @@ impl Run {
         };
         self.rules.people.remove(&name);
         self.given.retain(|(_, (subject, _))| *subject != name);
+    }
+
+    /// Gives a person a second device, which must see what she sees, and a lost one, which must see nothing.
+    pub(super) fn add_devices(&mut self, name: &str) {
+        let [kept, lost] = ["laptop", "phone"].map(|device| {
+            self.does(format!("as {name} person add-device {device}"))["token"].clone()
+        });
+        self.does(format!("as {name} person sign-out phone"));
+        self.credentials.get_mut(name).unwrap()["device"] = kept;
+        let finder = format!("finder-of-{name}");
+        self.home.user.write(&finder, lost.as_str().unwrap());
+        self.credentials.insert(finder, json!({"secret_key": lost}));
+    }
+
+    /// Removes the person who has left a marker in her private folder, and adds another of the same name. To the model,
+    /// that folder has no holder, so this must follow the steps that open folders.
+    pub(super) fn replace_namesake(&mut self) {
+        const HOME: &str = "/home/robin";
+        self.rules.private.insert(HOME);
+        let path = self.new_path(HOME);
+        let text = marker(self.mark(&path));
+        self.does(format!("as {NAMESAKE} kv put {path} {text}"));
+        self.does(format!("person remove {NAMESAKE} --leave"));
+        let added = self.does(format!("person add {NAMESAKE}"));
+        let id = added["id"].as_str().unwrap().to_owned();
+        self.home.user.write(&id, added["token"].as_str().unwrap());
+        self.credentials
+            .insert(id.clone(), json!({"key": added["key"], "secret_key": added["token"]}));
+        self.rules.people.insert(id.clone());
+        self.rules.roles.insert((id, "role:household".into()));
     }
 
     pub(super) fn give_grant(&mut self) {

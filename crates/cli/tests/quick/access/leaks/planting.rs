@@ -66,7 +66,7 @@ impl Run {
         all.find(|(number, it)| it.path == path && !path.ends_with(&marker(*number))).unwrap().1
     }
 
-    fn plant_value(&mut self, folder: &str) -> String {
+    pub(super) fn plant_value(&mut self, folder: &str) -> String {
         let path = self.new_path(folder);
         let text = marker(self.mark(&path));
         let time_us = if self.random.random() { now_us() } else { 1 };
@@ -87,7 +87,7 @@ impl Run {
         let text = marker(number);
         let bytes = [picture(number, ImageFormat::Png), text.clone().into()].concat();
         fs::write(self.home.user.path("file"), bytes).unwrap();
-        self.does(format!("capsule put file {path}"));
+        self.does(format!("file put file {path}"));
         let stat = self.home.call("query:capsule.stat.v1", json!({"path": path}));
         self.ids.insert(composed.into(), stat["capsule"]["id"].clone());
 

@@ -63,7 +63,7 @@ impl Run {
 
     /// Renames a file or a folder. Its links follow.
     fn rename(&mut self, from: &str, to: &str) {
-        self.does(format!("capsule mv {from} {to}"));
+        self.does(format!("file mv {from} {to}"));
         for planted in self.planted.iter_mut().filter(|it| it.state == State::Present) {
             if let Some(rest) = planted.path.strip_prefix(from) {
                 let path = format!("{to}{rest}");

@@ -30,7 +30,7 @@ impl Run {
 
     /// Permanently deletes a file. Its name remains in the log.
     fn destroy(&mut self, path: &str) {
-        self.does(format!("capsule rm {} --for-good", self.spelled(path)));
+        self.does(format!("file rm {} --for-good", self.spelled(path)));
         self.note_deletion(path);
         self.content(path).state = State::Destroyed;
     }
@@ -62,7 +62,7 @@ impl Run {
         let target = self.spelled(&to);
         eprintln!("  move {from} to {to} by {route:?}");
         match route {
-            Route::Command => drop(self.home.does(&format!("capsule mv {source} {target}"))),
+            Route::Command => drop(self.home.does(&format!("file mv {source} {target}"))),
             // A drive spells each folder in one way.
             Route::S3 => self.home.move_by_s3(&self.drive, &decomposed(from), &decomposed(&to)),
             Route::WebDav => self.home.move_by_webdav(&self.drive, &source, &target),
@@ -77,7 +77,7 @@ impl Run {
 
     pub(super) fn take_snapshot(&mut self) {
         let name = format!("snapshot{}", self.snapshots.len());
-        self.does(format!("capsule snapshot take / {name}"));
+        self.does(format!("file snapshot take / {name}"));
         self.snapshots.push(name);
     }
 

@@ -8,7 +8,7 @@ use crate::{
     guests::actor::Guest,
     keeper::{KEEPER, PROGRAM, activate, count, done, program, settle, steps},
 };
-use althing_protocol::{Cause, actor, limits, sys, v1};
+use althing_protocol::{Batch, Cause, actor, limits, sys, v1};
 use althing_sandbox::Deadline;
 use subject::{
     ACTOR,
@@ -58,6 +58,19 @@ fn a_forgotten_migration_runs_after_a_rollback() {
 }
 
 #[test]
+fn programs_do_not_change_before_the_switch() {
+    let mut subject = Subject::new(Kind::Contract, 2);
+    subject.deploy(1, Plain(1)).unwrap();
+    let back = sys::rollback(&v1::Rollback { program: PROGRAM.into(), image: None });
+    for instruction in subject.deployment(2, Plain(2)).into_iter().chain([back]) {
+        let world = &mut subject.world;
+        let batch = Batch::decode(&world.first_envelope(&founder(), vec![instruction])).unwrap();
+        let refusal = world.machine.prerequisites(&world.view(), &batch).unwrap().unwrap_err();
+        assert!(refusal.is(Cause::SemanticsTooOld), "{refusal}");
+    }
+}
+
+#[test]
 fn a_rollback_by_an_older_release_does_not_lead_to_a_second_migration() {
     for kind in KINDS {
         let mut subject = Subject::new(kind, 2);
@@ -67,7 +80,6 @@ fn a_rollback_by_an_older_release_does_not_lead_to_a_second_migration() {
             sys::rollback(&v1::Rollback { program: PROGRAM.into(), image: None }),
         );
         settle(&mut subject.world);
-        assert!(subject.deploy(1, Migrating(2)).unwrap_err().is(Cause::SemanticsTooOld));
         subject.switch_to_3();
         subject.deploy(1, Migrating(2)).unwrap();
         assert_eq!(subject.migrations(), [0]);
@@ -81,6 +93,7 @@ fn an_old_migration_cannot_return_as_a_new_version() {
             let mut subject = Subject::new(kind, semantics);
             subject.deploy(1, Migrating(1)).unwrap();
             subject.deploy(2, Migrating(2)).unwrap();
+            subject.switch_to_3();
             let error = subject.deploy(3, Migrating(1)).unwrap_err();
             assert!(error.message.contains("build it without `migrate`"), "{error}");
             subject.deploy(3, Plain(0)).unwrap();
@@ -157,6 +170,7 @@ fn an_actor_cannot_restore_a_state_from_before_a_migration() {
         assert!(subject.world.machine.handling(&back(1)[0]).is_prepared);
         subject.deploy(1, Migrating(1)).unwrap();
         subject.deploy(2, Plain(2)).unwrap();
+        subject.switch_to_3();
         let error = subject.submit(back(1)).unwrap_err();
         assert!(error.message.contains("predates the migration to version 1"), "{error}");
         subject.submit(back(2)).unwrap();

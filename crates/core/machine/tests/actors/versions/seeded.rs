@@ -34,7 +34,7 @@ fn data_is_converted_exactly_once() {
 fn run(mut subject: Subject, seed: u8) {
     let mut versions = vec![Version::default()];
     for step in 1..=STEPS {
-        let is_tracked = subject.world.view().semantics().unwrap() >= 3;
+        let is_tracked = subject.is_tracked();
         if step == STEPS / 2 && !is_tracked {
             subject.switch_to_3();
             continue;
@@ -55,17 +55,18 @@ fn run(mut subject: Subject, seed: u8) {
             1 => active,
             _ => kept.get(at).map_or(active, version),
         };
+        let is_outdated = versions[target].expected_migrations.len() < before.len();
+        let would_repeat = versions[target].has_migration && action % 4 != 0;
+        if !is_tracked && (is_outdated || would_repeat) {
+            // Before the switch, such a step harms the data, and nothing can mend that later.
+            continue;
+        }
         let result = match action % 4 {
             2 if !kept.is_empty() => subject.rollback(at),
             _ => subject.deploy(target, versions[target].build(step)),
         };
         if let Err(error) = &result {
-            let is_outdated = versions[target].expected_migrations.len() < before.len();
-            let would_repeat = !is_tracked && versions[target].has_migration && action % 4 != 0;
-            assert!(
-                error.kind == Kind::Conflict && (is_outdated || would_repeat),
-                "step {step}: {error}"
-            );
+            assert!(error.kind == Kind::Conflict && is_outdated, "step {step}: {error}");
         }
         let expected = if result.is_ok() { target } else { active };
         assert_eq!(subject.active(), expected, "step {step}");

@@ -97,12 +97,19 @@ impl Subject {
         self.submit(vec![sys::rollback(&v1::Rollback { program: PROGRAM.into(), image })])
     }
 
-    /// Does what a leader does: checks the prerequisites, applies the entry, and ticks.
+    pub fn is_tracked(&self) -> bool {
+        self.world.view().semantics().unwrap() >= 3
+    }
+
+    /// Does what a leader does: checks the prerequisites, applies the entry, and ticks. Before the switch, it plays a
+    /// release that checked nothing.
     pub fn submit(&mut self, instructions: Vec<v1::Instruction>) -> Result<()> {
+        let is_tracked = self.is_tracked();
         let world = &mut self.world;
         let envelope = world.first_envelope(&founder(), instructions);
         let batch = Batch::decode(&envelope)?;
-        for prerequisite in world.machine.prerequisites(&world.view(), &batch).unwrap()? {
+        let prerequisites = world.machine.prerequisites(&world.view(), &batch).unwrap();
+        for prerequisite in if is_tracked { prerequisites? } else { Vec::new() } {
             let migrates = |hash: &Hash| world.images.image(hash).unwrap().unwrap().has_migration();
             if let Prerequisite::SafeMigration { migrating, plain, refusal } = prerequisite
                 && migrating.iter().all(migrates)
@@ -122,7 +129,11 @@ impl Subject {
         Ok(())
     }
 
+    /// Does nothing if the realm runs semantics 3 already.
     pub fn switch_to_3(&mut self) {
+        if self.is_tracked() {
+            return;
+        }
         let envelope = self.world.first_envelope(&founder(), vec![sys::semantics(3, false)]);
         output(&self.world.apply_with_field(&envelope, 3));
     }

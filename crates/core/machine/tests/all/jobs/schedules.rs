@@ -66,3 +66,48 @@ fn a_schedule_fires_only_while_its_author_has_the_grants() {
     let row = JobTables::of(&world.view()).schedules().unwrap().remove(0);
     assert!(row.is_refused && row.skipped.contains("sys/jobs.schedule"), "{row:?}");
 }
+
+fn change(schedule: v1::JobSchedule, keep: &str, revision: Option<&str>) -> v1::Instruction {
+    jobs::reschedule(&v1::JobScheduleChange {
+        schedule: Some(v1::JobSchedule { name: "tidy".into(), ..schedule }),
+        keep: keep.split_whitespace().map(String::from).collect(),
+        revision: revision.map(String::from),
+    })
+}
+
+/// Changes nothing but the times.
+fn daily(revision: Option<&str>) -> v1::Instruction {
+    let keep = "arguments attempts backoff_us deadline folder inputs job_type missed overlap \
+                places priority requires zone zone_name";
+    change(v1::JobSchedule { cron: "@daily".into(), ..Default::default() }, keep, revision)
+}
+
+#[test]
+fn a_change_keeps_the_other_fields_and_notices_another_change() {
+    let mut world = house();
+    world.refuses(&founder(), daily(None), "a new one needs its times and a job type");
+    let first: v1::JobScheduled = world.answer(&founder(), hourly(Missed::All, Overlap::Queue));
+    let first = first.schedule.unwrap();
+    world.refuses(&founder(), daily(Some("")), "exists already");
+
+    let second: v1::JobScheduled = world.answer(&founder(), daily(Some(&first.revision())));
+    assert_eq!(second.schedule, Some(v1::JobSchedule { cron: "@daily".into(), ..first.clone() }));
+    world.refuses(&founder(), daily(Some(&first.revision())), "in the meantime");
+    world.refuses(&founder(), change(first.clone(), "cron cron", None), "each field once");
+    world.refuses(&founder(), change(first, "name", None), "unknown field");
+}
+
+#[test]
+fn a_change_needs_the_grants_for_the_fields_that_it_keeps() {
+    let mut world = house();
+    output(&world.run(&founder(), hourly(Missed::One, Overlap::Skip)));
+    world.grant(grant(&laptop(), "sys", jobs::SCHEDULE, ""));
+    world.refuses(&laptop(), daily(None), "sys/jobs.manage");
+    world.grant(grant(&laptop(), "sys", jobs::MANAGE, ""));
+    world.refuses(&laptop(), daily(None), "sys/jobs.request");
+}
+
+#[test]
+fn released_semantics_know_no_change_of_a_schedule() {
+    World::founded_at(3).refuses(&founder(), daily(None), "jobs.reschedule of sys: does not exist");
+}

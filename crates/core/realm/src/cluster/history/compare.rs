@@ -3,6 +3,7 @@
 use super::{
     Compared, Comparison, Fork, ForkSide,
     chain::{Chain, Point, have_one_leader, id_of},
+    gate::too_old,
     introduction,
     memory::KnownFork,
     past::{Mark, Past},
@@ -174,7 +175,7 @@ pub(crate) async fn answer(core: &Arc<Core>, from: u64, body: &[u8]) -> Result<B
 /// Compares histories with `member`, and records the result.
 ///
 /// # Errors
-/// Fails if the member does not respond. A fork is not an error.
+/// Fails if the member does not respond, or its release is too old. A fork is not an error.
 pub(crate) fn compare(core: &Arc<Core>, member: u64) -> BoxFuture<'_, Result<()>> {
     // Boxed to keep the future for each Raft message small.
     async move {
@@ -182,21 +183,18 @@ pub(crate) fn compare(core: &Arc<Core>, member: u64) -> BoxFuture<'_, Result<()>
         let history = &core.cluster.history;
         let matched = log.progress().get(&member).and_then(|progress| progress.matched);
         let compared = match examine(core, &log, member).await {
-            // An older release does not support this request.
+            // Releases that may not share a cluster with this one do not know the request.
             Err(error) if error.kind == Kind::Invalid => {
-                history.memory.update(|memory| memory.marks.remove(&member));
-                let comparison = Comparison::NotCompared;
-                Compared { answered: Instant::now(), upto: u64::MAX, comparison, account: None }
+                history.too_old.lock().insert(member, Instant::now());
+                return Err(too_old(member));
             }
             Err(error) if error.is(Cause::UnknownMember) => {
                 return introduction::introduce(core, member).await.and(Err(error));
             }
             examined => examined?,
         };
-        // A member that lost committed entries has now been notified, and withholds its vote. Older releases cannot do
-        // that, but not replicating to them would be more dangerous.
-        let last = compared.account.as_ref().and_then(|account| account.last);
-        if last.map(|last| last.index) < matched {
+        // A member that lost committed entries has now been notified, and withholds its vote.
+        if compared.account.last.map(|last| last.index) < matched {
             log.allow_reversion(member).await?;
         }
         let mut all = history.compared.lock();
@@ -241,7 +239,7 @@ async fn examine(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Compar
     } else if answer.account.is_waiting {
         comparison = Comparison::Waiting;
     }
-    Ok(Compared { answered, upto: ours.last, comparison, account: Some(answer.account) })
+    Ok(Compared { answered, upto: ours.last, comparison, account: answer.account })
 }
 
 /// Returns whether the responder's records and the local ones together prove that a third member was rolled back.

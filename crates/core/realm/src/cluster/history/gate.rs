@@ -6,7 +6,7 @@ use crate::{
     realm::Core,
 };
 use althing_log::{SnapshotFile, Transport};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Build, Error, Result};
 use bytes::Bytes;
 use futures::{StreamExt, stream::BoxStream};
 use std::{io, sync::Arc, time::Duration};
@@ -67,6 +67,25 @@ impl Cluster {
         let is_current = |it: &Compared| it.answered >= since && Some(it.upto) > shared;
         self.history.compared.lock().get(&member).is_some_and(is_current)
     }
+
+    /// # Errors
+    /// `denied` if `member` could not compare histories on the current connection. Its upgrade makes a new one.
+    pub(crate) fn check_release(&self, member: u64) -> Result<()> {
+        let Some(found) = self.history.too_old.lock().get(&member).copied() else { return Ok(()) };
+        match self.links.connected_since(member) {
+            Some(since) if since <= found => Err(too_old(member)),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The kind is `denied`, because that is the one refusal that every release shows to its owner.
+pub(super) fn too_old(member: u64) -> Error {
+    Error::denied(format!(
+        "member {member}: runs a release that is too old to share a cluster with version {}; it stays a member, \
+         and loses nothing; stop all machines, replace their binaries, and start them",
+        Build::current().version
+    ))
 }
 
 impl Transport for Gate {

@@ -131,6 +131,8 @@ pub(crate) struct History {
     memory: MemoryFile,
     /// The last comparison with each member.
     compared: Mutex<BTreeMap<u64, Compared>>,
+    /// When each member last showed that its release cannot compare histories.
+    too_old: Mutex<BTreeMap<u64, Instant>>,
     /// Catch-up target after a rollback, or while one is possible: an entry at or after every acknowledged write.
     floor: Mutex<Option<Id>>,
     /// Whether each member has had a chance to report that this node was rolled back.
@@ -151,8 +153,7 @@ struct Compared {
     /// Highest local index included in the comparison.
     upto: u64,
     comparison: Comparison,
-    /// The member's log status. Not sent by older releases.
-    account: Option<Account>,
+    account: Account,
 }
 
 impl History {

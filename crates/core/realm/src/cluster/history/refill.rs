@@ -78,7 +78,7 @@ pub(crate) async fn refill(replica: &Arc<LogReplica>, config: &LogConfig) -> Res
     blocking_with(replica, fetch).await
 }
 
-/// Queries `member`'s history. Returns `None` if it is offline or runs an older release.
+/// Queries `member`'s history. Returns `None` if it is offline or its release is too old.
 async fn ask_with_retries(core: &Core, member: u64) -> Result<Option<Answer>> {
     let links = &core.cluster.links;
     let begun = Instant::now();

@@ -17,8 +17,6 @@ use std::{
 /// Result of the last history comparison with a member.
 enum PeerStatus {
     Silent,
-    /// The member responds, but its release is too old to report its log status.
-    Older,
     /// The member's history has forked, so this node cannot catch up from it.
     Forked,
     Told(Box<Account>),
@@ -29,8 +27,7 @@ impl History {
     /// would otherwise be no leader to catch up from.
     pub(super) fn may_follow(&self, member: u64) -> bool {
         let Some(floor) = *self.floor.lock() else { return false };
-        let has_all = |account: &Account| account.last >= Some(floor);
-        self.compared.lock().get(&member).is_some_and(|it| it.account.as_ref().is_none_or(has_all))
+        self.compared.lock().get(&member).is_some_and(|it| it.account.last >= Some(floor))
     }
 
     /// Keeps the lowest target seen, or the node would never catch up with a busy realm.
@@ -42,8 +39,7 @@ impl History {
     fn witnesses(&self, members: Vec<u64>) -> BTreeMap<u64, PeerStatus> {
         let witness = |id| match self.recent(id).map(|compared| compared.account) {
             _ if self.fork(id).is_some() => (id, PeerStatus::Forked),
-            Some(Some(account)) => (id, PeerStatus::Told(Box::new(account))),
-            Some(None) => (id, PeerStatus::Older),
+            Some(account) => (id, PeerStatus::Told(Box::new(account))),
             None => (id, PeerStatus::Silent),
         };
         members.into_iter().map(witness).collect()
@@ -100,7 +96,7 @@ fn floor(own: &Account, held: u64, others: &BTreeMap<u64, PeerStatus>) -> Option
     let remembering = other_voters().filter(|id| match witness(id) {
         PeerStatus::Told(account) => !account.has_gone_back,
         PeerStatus::Silent => follows(id),
-        PeerStatus::Older | PeerStatus::Forked => true,
+        PeerStatus::Forked => true,
     });
     let meets_each_majority = remembering.count() * 2 >= voters.len();
     if !meets_each_majority && other_voters().any(|id| matches!(witness(id), PeerStatus::Silent)) {

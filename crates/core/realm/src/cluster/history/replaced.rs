@@ -144,7 +144,7 @@ impl Tail {
     /// acknowledged.
     fn may_be_forgotten(&self, core: &Core) -> bool {
         let has_kept_running = |member: u64| {
-            let now = core.cluster.history.recent(member).and_then(|compared| compared.account);
+            let now = core.cluster.history.recent(member).map(|compared| compared.account);
             now.zip(self.marks.get(&member))
                 .is_some_and(|(now, then)| now.mark.is_of_same_run(*then))
         };
@@ -251,8 +251,7 @@ impl Realm {
         let cluster = &self.core.cluster;
         let mut members = cluster.others();
         let compared = cluster.history.compared.lock();
-        let account = |member: &u64| compared.get(member)?.account.as_ref();
-        members.retain(|member| account(member).is_some_and(|it| it.has_replaced_writes));
+        members.retain(|id| compared.get(id).is_some_and(|it| it.account.has_replaced_writes));
         if cluster.history.has_replaced_writes.load(Ordering::Relaxed) {
             members.push(cluster.me);
         }

@@ -61,9 +61,8 @@ impl History {
     fn presence(&self, member: u64, doubt: Doubt) -> Presence {
         match self.recent(member).map(|compared| compared.account) {
             None => Presence::Absent,
-            Some(Some(account)) if !is_witness(&account, doubt, now_us()) => Presence::Answers,
-            // An older release cannot say, and a mixed realm must behave as it did before.
-            Some(_) => Presence::Witness,
+            Some(account) if is_witness(&account, doubt, now_us()) => Presence::Witness,
+            Some(_) => Presence::Answers,
         }
     }
 }
@@ -93,7 +92,7 @@ pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
 async fn review_passed_over(core: &Arc<Core>) {
     let cluster = &core.cluster;
     let history = &cluster.history;
-    let accounts = cluster.others().into_iter().filter_map(|id| history.recent(id)?.account);
+    let accounts = cluster.others().into_iter().filter_map(|id| Some(history.recent(id)?.account));
     let mut members = BTreeSet::from_iter(accounts.flat_map(|account| account.passed_over));
     let known = BTreeSet::from_iter(history.memory.get().passed_over.iter().copied());
     members.extend(&known);
@@ -143,7 +142,7 @@ fn newer_log(core: &Core, members: impl IntoIterator<Item = u64>) -> Result<Opti
     let history = &core.cluster.history;
     let last = core.cluster.log()?.state()?.last;
     let same_side = members.into_iter().filter(|id| history.fork(*id).is_none());
-    let newest = same_side.filter_map(|id| history.recent(id)?.account?.last).max();
+    let newest = same_side.filter_map(|id| history.recent(id)?.account.last).max();
     Ok(newest.filter(|_| newest > last))
 }
 

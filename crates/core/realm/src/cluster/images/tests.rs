@@ -15,7 +15,6 @@ async fn voters_compile_an_image_before_any_entry_references_it() {
     until("two are ready", async || progress().await == expected).await;
     // An activation does not depend on any particular member.
     quorum_has(&second.core, &hash).await.unwrap();
-    // Older releases only check whether the response is `[1]`.
     assert_eq!(readiness(&third.core, &hash.0).await.unwrap()[0], 0);
     drop(turn);
     until("all are ready", async || progress().await.is_empty()).await;

@@ -1,7 +1,7 @@
 //! A disk in memory that can lose unsynced writes.
 
 use super::Numbers;
-use althing_state::StorageBackend;
+use althing_state::{BackendError, StorageBackend};
 use std::{
     io,
     sync::{Arc, Mutex},
@@ -120,11 +120,11 @@ impl State {
 }
 
 impl StorageBackend for Disk {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.0.lock().unwrap().current.len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let state = self.0.lock().unwrap();
         let start = offset as usize;
         let bytes = state.current.get(start..start + out.len());
@@ -133,15 +133,15 @@ impl StorageBackend for Disk {
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         let mut state = self.0.lock().unwrap();
         if state.len_max.is_some_and(|len_max| len > len_max) {
-            return Err(io::ErrorKind::StorageFull.into());
+            return Err(io::Error::from(io::ErrorKind::StorageFull).into());
         }
-        state.change(Change::SetLen(len))
+        Ok(state.change(Change::SetLen(len))?)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let mut state = self.0.lock().unwrap();
         state.spend()?;
         state.stable = state.current.clone();
@@ -149,7 +149,7 @@ impl StorageBackend for Disk {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.0.lock().unwrap().change(Change::Write(offset, data.to_vec()))
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        Ok(self.0.lock().unwrap().change(Change::Write(offset, data.to_vec()))?)
     }
 }

@@ -82,7 +82,7 @@ impl OneFile {
         })?;
         // Check again: another backup may have renamed this file before we locked it.
         check_is_free(path)?;
-        let reserve = Reserve::on(&partial, plan);
+        let reserve = Reserve::of(plan);
         let contents = Contents { partial: Some(partial), ..Contents::default() };
         let this = Self::of(path, file, reserve, contents);
         this.file.set_len(0).and_then(|()| this.append(FIRST_LINE)).map_err(failed(path))?;

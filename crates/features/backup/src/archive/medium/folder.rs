@@ -43,7 +43,7 @@ impl Folder {
             }
             .map_err(failed(folder))?;
         }
-        Ok(Self { reserve: Reserve::on(path, plan), ..Self::open(path)? })
+        Ok(Self { reserve: Reserve::of(plan), ..Self::open(path)? })
     }
 
     fn file(&self, group: Group, name: &str) -> PathBuf {

@@ -6,12 +6,13 @@ mod folder;
 
 use super::{Place, Plan, Retry};
 use althing_protocol::{Error, Result};
+use rustix::fs::{StatVfs, fstatvfs, statvfs};
 use std::{
     fs::{self, File},
     io,
     ops::Range,
-    os::unix::fs::{FileExt, MetadataExt},
-    path::Path,
+    os::unix::fs::FileExt,
+    path::{Path, PathBuf},
     sync::Arc,
 };
 
@@ -73,25 +74,28 @@ pub(super) fn open(place: &Place, retry: &Retry, plan: Option<&Plan>) -> Result<
     })
 }
 
-/// Free space that a backup must leave for a node on the same disk.
-#[derive(Clone, Copy, Default)]
-struct Reserve(u64);
+/// Free space that a backup must leave for the node.
+#[derive(Default)]
+struct Reserve {
+    bytes: u64,
+    /// The node's data directory.
+    data: PathBuf,
+}
 
 impl Reserve {
-    fn on(folder: &Path, plan: &Plan) -> Self {
-        let disk = |path: &Path| fs::metadata(path).map(|it| it.dev()).ok();
-        Self(if disk(folder) == disk(&plan.scratch) { plan.reserve_bytes } else { 0 })
+    fn of(plan: &Plan) -> Self {
+        Self { bytes: plan.reserve_bytes, data: plan.scratch.clone() }
     }
 
-    fn allow(self, file: &File, bytes: usize) -> io::Result<()> {
-        if self.0 == 0 {
+    /// Refuses a write if both the target and the node are short of space. Device numbers cannot tell whether they
+    /// share it: each Btrfs subvolume and each ZFS dataset has its own.
+    fn allow(&self, file: &File, bytes: usize) -> io::Result<()> {
+        let needed = self.bytes.saturating_add(bytes as u64);
+        let has_room = |disk: StatVfs| disk.f_bavail.saturating_mul(disk.f_frsize) >= needed;
+        if self.bytes == 0 || has_room(fstatvfs(file)?) || has_room(statvfs(&self.data)?) {
             return Ok(());
         }
-        let disk = rustix::fs::fstatvfs(file)?;
-        if disk.f_bavail.saturating_mul(disk.f_frsize) >= self.0.saturating_add(bytes as u64) {
-            return Ok(());
-        }
-        let reason = format!("the node needs the last {} MiB of this disk", self.0 >> 20);
+        let reason = format!("the node needs the last {} MiB of this disk", self.bytes >> 20);
         Err(io::Error::new(io::ErrorKind::StorageFull, reason))
     }
 }

@@ -104,3 +104,16 @@ fn missing_row_is_tolerated_if_the_repeated_dst_hour_is_in_order() {
     let series = read(&format!("time,a\n{rows}")).concat().replace("10-25T", "");
     assert!(series.ends_with("00:00=1 00:20=2 00:40=3 01:00=4 01:40=5"), "{series}");
 }
+
+#[test]
+fn a_zone_that_tzdata_lacks_is_not_replaced_by_the_machines() {
+    let choices = Choices { zone: None, machine_zone: Zone::parse("UTC").ok(), ..choices() };
+    for text in [
+        "time (Atlantic/Atlantis),temp\n2026-01-20 14:00,1\n",
+        "time,temp\n2026-01-20 14:00 Atlantic/Atlantis,1\n",
+        "time,where,temp\n2026-01-20 14:00,Atlantic/Atlantis,1\n",
+    ] {
+        let refusal = read_with(text, &choices).unwrap_err();
+        assert!(refusal.contains("tzdata"), "{refusal}");
+    }
+}

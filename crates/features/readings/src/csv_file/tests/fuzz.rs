@@ -18,7 +18,7 @@ fn fuzz_target() {
     let mut files = Vec::from(TABLES.map(Vec::from));
     let marked = format!("\u{feff}{}", TABLES[0]);
     files.push(marked.encode_utf16().flat_map(u16::to_le_bytes).collect());
-    files.push(encoding_rs::WINDOWS_1252.encode(TABLES[2]).0.into());
+    files.push(althing_protocol::charset::WINDOWS_1252.encode(TABLES[2]).0.into());
     let mut seeds: Vec<_> = files.iter().map(|file| without_options(file)).collect();
 
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/csv_file/tests/files");
@@ -35,7 +35,7 @@ fn without_options(file: &[u8]) -> Vec<u8> {
 fn check(input: &[u8]) -> bool {
     let Some((&options, file)) = input.split_first() else { return false };
     let encoding = (options == u8::MAX).then(|| Encoding::parse("shift_jis").unwrap());
-    let Ok(text) = Text::decode("file", file.to_vec(), encoding) else { return false };
+    let Ok(text) = Text::decode("file", file, encoding) else { return false };
     let choices = choices_of(options);
     let Ok(sheet) = Sheet::read(&text.content, &choices) else { return false };
     sheet.series.iter().for_each(assert_importable);

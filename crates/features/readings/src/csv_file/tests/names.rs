@@ -1,7 +1,7 @@
 //! Tests deriving series names from titles in various scripts and encodings.
 
 use super::*;
-use crate::csv_file::{Encoding, Spelling, Text};
+use crate::csv_file::{Encoding, Text};
 
 /// Returns each series name without its prefix, plus its title if any.
 fn names_with(text: &str, choices: &Choices) -> Vec<String> {
@@ -33,15 +33,12 @@ fn non_latin_title_produces_a_readable_name() {
 }
 
 #[test]
-fn names_from_earlier_releases_are_preserved() {
+fn names_are_stable() {
     assert_eq!(
         columns(&["Küche, °C", "Baño", "CO2 Кухня", "Living room", "temp_c"]),
         ["kuche: Küche", "bano: Baño", "co2: CO2 Кухня", "living-room", "temp"]
     );
     assert_eq!(rooms(&["Küche", "T Кухня"]), ["kuche: Küche", "t-fe87e97c: T Кухня"]);
-    // Imports keep using the legacy name if that series already exists.
-    let released = Choices { spelling: Spelling::Released, ..choices() };
-    assert_eq!(names_with("time,Baño\n2026-01-20 14:00,1\n", &released), ["ba-o: Baño"]);
     assert_eq!(rooms(&["a/b/c", "a/b/d"]), ["a/b/c", "a/b/d"]);
 }
 
@@ -56,9 +53,9 @@ fn colliding_transliterations_get_order_independent_names() {
 }
 
 #[test]
-fn flags_match_columns_by_title_name_or_position() {
+fn flags_match_columns_by_title_or_name() {
     let text = "Ώρα;Кухня (°C);Чердак (°C)\n2026-01-20 14:00;1;2\n";
-    for name in ["кухня", "кухня (°C)", "kukhnia", "column-2"] {
+    for name in ["кухня", "кухня (°C)", "kukhnia"] {
         let skipping = Choices { skipped: vec![name.into()], ..choices() };
         assert_eq!(names_with(text, &skipping), ["cherdak: Чердак"], "{name}");
     }
@@ -66,7 +63,7 @@ fn flags_match_columns_by_title_name_or_position() {
 
 fn decode(bytes: &[u8], encoding: Option<&str>) -> Result<Text, String> {
     let encoding = encoding.map(|name| Encoding::parse(name).unwrap());
-    Text::decode("log.csv", bytes.to_vec(), encoding).map_err(|error| error.message)
+    Text::decode("log.csv", bytes, encoding).map_err(|error| error.message)
 }
 
 #[test]
@@ -87,13 +84,16 @@ fn other_encodings_must_be_specified_explicitly() {
         (b"\n\xce\xc2\xb6\xc8", "gbk", "\n温度"),
         (b"\n\x89\xb7\x93\x78\x81\x8e", "shift_jis", "\n温度℃"),
     ] {
-        let refusal = decode(bytes, None).unwrap_err();
-        assert!(refusal.starts_with("log.csv: line 2:") && refusal.contains("--encoding"));
+        let note = decode(bytes, None).unwrap().note.unwrap();
+        assert!(note.starts_with("line 2 is not valid UTF-8") && note.contains("--encoding"));
         assert_eq!(decode(bytes, Some(encoding)).unwrap().content, title);
     }
     let damaged_utf8 = b"K\xc3\xbcche\n\n\xb0";
-    assert!(decode(damaged_utf8, None).unwrap_err().contains("line 3"));
+    assert!(decode(damaged_utf8, None).unwrap().note.unwrap().contains("line 3"));
     assert!(decode(damaged_utf8, Some("utf-8")).unwrap_err().contains("not valid UTF-8"));
+    let unmarked_utf16 = b"G\0r\0\xf6\0\xdf\0e\0";
+    assert!(decode(unmarked_utf16, None).unwrap_err().contains("without a byte order mark"));
+    assert_eq!(decode(unmarked_utf16, Some("utf-16le")).unwrap().content, "Größe");
     assert!(Encoding::parse("klingon").is_err());
 }
 

@@ -32,9 +32,11 @@ impl Gate for Owner {
         self: Arc<Self>,
         _: &'a str,
         _: Caller,
+        check: GrantCheck,
         work: Work<'a>,
     ) -> BoxFuture<'a, Result<()>> {
-        work(context(&self.0, OWNER), Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap())
+        let permit = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
+        Box::pin(context(&self.0, OWNER).admit(check, |context| work(context, permit)))
     }
 }
 

@@ -173,7 +173,7 @@ async fn a_body_times_out_only_if_the_client_stalls() {
         let chunk =
             wire.try_fold(Vec::new(), |all, it| async move { Ok([all, it.to_vec()].concat()) });
         let mut decoded =
-            backlog.drain(Some(body::blob(stream::once(chunk).map_ok(Bytes::from).boxed())));
+            backlog.drain(body::blob(stream::once(chunk).map_ok(Bytes::from).boxed()));
         let end = loop {
             match tokio::time::timeout(STALL_MAX, decoded.next()).await.unwrap().unwrap() {
                 Ok(piece) if piece.is_empty() => {}
@@ -182,4 +182,12 @@ async fn a_body_times_out_only_if_the_client_stalls() {
         };
         assert_eq!(end.ok().map(|chunk| chunk.len()), is_whole.then_some(10));
     }
+}
+
+#[tokio::test]
+async fn a_chunk_that_s3s_buffers_is_bounded() {
+    use futures::TryStreamExt;
+    let wire = stream::repeat(Ok(Bytes::from(vec![0; 1 << 20]))).take(40);
+    let buffered = Backlog::default().bound(wire.boxed()).try_collect::<Vec<_>>().await;
+    assert!(buffered.unwrap_err().message.contains("smaller chunks"));
 }

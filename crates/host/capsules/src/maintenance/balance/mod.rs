@@ -92,7 +92,7 @@ impl Balancer {
         let Rooms { fleet, are_reported, .. } = &situation.planner.rooms;
         let awaits_reports = situation.has_newcomer
             && !are_reported
-            && fleet.is_upgraded()
+            && fleet.held_back_by().is_none()
             && !fleet.is_keeper_leaving();
         let concerned =
             if self.is_tried(&situation) { 0 } else { situation.concerned.values().sum() };

@@ -85,7 +85,6 @@ impl Planner {
         let Rooms { fleet, free, .. } = &self.rooms;
         let mut home = match &shape.layout {
             Some(layout) => layout.members.clone(),
-            None if !fleet.is_upgraded() => return None,
             None if fleet.willing.len() > COPIES_MAX && !self.rooms.has_choice() => return None,
             // Avoid `resolve`, which would substitute the next keeper for an absent one regardless of free space.
             None if free.len() > COPIES_MAX => fleet.willing[..COPIES_MAX].to_vec(),

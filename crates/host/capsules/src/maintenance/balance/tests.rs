@@ -138,10 +138,10 @@ fn trashed_file_drops_a_copy_when_space_is_low_and_regains_it_on_undelete() {
 }
 
 #[test]
-fn implicit_layouts_are_kept_while_a_member_runs_an_older_release() {
+fn implicit_layouts_are_kept_while_a_keeper_has_not_reported_its_free_space() {
     let mut planner = planner(&[9; 5], &[2]);
     let first_keepers = Shape::of(&LayoutOverride::default());
     assert!(planner.next(subject(&first_keepers)).is_some());
-    planner.rooms.fleet.older.push(5);
+    planner.rooms.are_reported = false;
     assert!(planner.next(subject(&first_keepers)).is_none() && !planner.rooms.has_choice());
 }

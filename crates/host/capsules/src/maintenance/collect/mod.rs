@@ -54,6 +54,7 @@ pub(crate) struct Collector {
     results: Arc<Results>,
     surplus: Arc<Surplus>,
     snapshot_dirs: Vec<PathBuf>,
+    holds: Vec<PathBuf>,
     /// Serialises GC runs on this node.
     collecting: Mutex<()>,
     /// Prevents two tasks from both evicting trash for the same shortfall.
@@ -79,6 +80,7 @@ impl Collector {
             results,
             surplus,
             snapshot_dirs,
+            holds: options.gc_holds.clone(),
             collecting,
             making_room,
             has_leftovers,
@@ -95,7 +97,12 @@ impl Collector {
         let Listing { open, kept_chunks, kept_bytes } = self.list().await?;
         let here = Arc::new(open);
         let placement = self.fresh_placement().await?;
-        let (unused, unrecorded) = self.unused(&placement, Arc::clone(&here)).await?;
+        let (mut unused, unrecorded) = self.unused(&placement, Arc::clone(&here)).await?;
+        let is_held =
+            |this: &Self| Ok(this.holds.iter().any(|file| file.try_exists().unwrap_or(true)));
+        if althing_realm::blocking_with(self, is_held).await? {
+            unused.clear();
+        }
         if self.fresh_placement().await? != placement {
             return Err(Error::unavailable(
                 "gc: the members changed while it was running; run it again",
@@ -240,8 +247,7 @@ fn silent(member: u64) -> impl Fn(Error) -> Error {
     move |error| {
         Error::unavailable(format!(
             "gc: member {member} did not report which chunks it needs ({}), so nothing was deleted; start it, or try \
-             again once it counts as gone (capsules.gone_seconds). A member of an older release must answer or be \
-             removed",
+             again once it counts as gone (capsules.gone_seconds)",
             error.message
         ))
     }

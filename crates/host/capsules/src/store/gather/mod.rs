@@ -24,7 +24,7 @@ use std::{
 };
 use tokio::time::Instant;
 
-/// Maximum concurrent chunk fetches. Limited because they share a connection with log replication.
+/// Maximum concurrent chunk fetches.
 pub(super) const FETCHES_MAX: usize = 8;
 
 /// Location hint for the next fetch: the members that supplied the previous chunk or offered a copy, and their forms.
@@ -46,6 +46,15 @@ impl LocationHint {
     }
 }
 
+/// Why a chunk is wanted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// Somebody is waiting, so a late member's part is also requested elsewhere.
+    Read,
+    /// Asks another member only if one fails. A second request would cross this node's slow link, too.
+    Repair,
+}
+
 pub(super) struct Gathered {
     pub(super) bytes: Bytes,
     /// Local copies or shards found to be corrupt.
@@ -65,7 +74,8 @@ impl Store {
         trail: &LocationHint,
         name: Hash,
     ) -> Result<Option<Bytes>> {
-        let Some(Gathered { bytes, damaged }) = self.gather(trail, name).await? else {
+        let Some(Gathered { bytes, damaged }) = self.gather(trail, name, Purpose::Read).await?
+        else {
             return Ok(None);
         };
         if !damaged.is_empty() {
@@ -79,14 +89,15 @@ impl Store {
         &self,
         trail: &LocationHint,
         name: Hash,
+        purpose: Purpose,
     ) -> Result<Option<Gathered>> {
         if let Ok(Some(bytes)) = self.local_chunks.read(Part::copy(name)).await {
             return Ok(Some(Gathered { bytes: bytes.into(), damaged: Vec::new() }));
         }
         let _place = turn(&self.fetches, "fetches of chunks").await?;
-        match Search::new(self, name).run(trail).await {
+        match Search::new(self, name, purpose).run(trail).await {
             // Retry once: a part may have moved between two members while they were being queried.
-            Ok(None) => Search::new(self, name).run(&LocationHint::default()).await,
+            Ok(None) => Search::new(self, name, purpose).run(&LocationHint::default()).await,
             outcome => outcome,
         }
     }
@@ -103,6 +114,7 @@ enum Answer {
 struct Search<'a> {
     store: &'a Store,
     name: Hash,
+    purpose: Purpose,
     /// Intact parts, each with the member that supplied it.
     parts: BTreeMap<Form, (u64, Bytes)>,
     /// Candidate parts not yet requested. These are only guesses until all members have been queried.
@@ -117,10 +129,11 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    fn new(store: &'a Store, name: Hash) -> Self {
+    fn new(store: &'a Store, name: Hash, purpose: Purpose) -> Self {
         Self {
             store,
             name,
+            purpose,
             parts: BTreeMap::new(),
             offers: Vec::new(),
             prompt: HashMap::new(),
@@ -149,7 +162,7 @@ impl<'a> Search<'a> {
                     Some((question, answer)) => self.take(question, answer),
                     None => break,
                 },
-                () = until(deadline) => self.give_up_on_late(),
+                () = until(deadline), if self.purpose == Purpose::Read => self.give_up_on_late(),
             }
         }
         self.failure.map_or(Ok(None), |error| Err(out_of_reach(self.name, error)))

@@ -57,7 +57,7 @@ pub(super) async fn connect(
     } = input;
     // Validate everything first, because the code is single-use.
     context.allow(&write_need(&key, sign)).await?;
-    refresh::check_realm(&outbound, &name).await?;
+    refresh::check_may_refresh(&outbound, &name)?;
     check_room(&outbound, &name).await?;
     let client_secret = match client_secret {
         None => stored_secret(&outbound, &name, &client).await?,

@@ -9,10 +9,10 @@ use crate::{
     },
     http, stored,
 };
-use althing_capsules::Concluded;
-use althing_operations::Context;
+use althing_capsules::{Capsules, Concluded};
+use althing_operations::{Context, edit::Edit};
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, View};
+use althing_realm::{Freshness, View, kv};
 use reqwest::header::HeaderName;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,15 +26,28 @@ const WORD_BYTES_MAX: usize = 256;
 const CONTROL_HEADERS: [&str; 6] =
     ["host", "connection", "content-length", "transfer-encoding", "upgrade", "accept-encoding"];
 
-/// A secret and the addresses that it may be sent to.
+/// A new credential, or a change of a stored one.
+///
+/// A new secret keeps the stored settings. Together with other settings it is another credential, and needs `replace`.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct StoreInput {
     /// The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`.
-    /// Replaces any credential with this name.
     pub name: String,
-    /// A password or API key if receivers are given, otherwise a webhook URL.
-    pub secret: String,
+    /// A password or API key if receivers are given, otherwise a webhook URL. Default: the stored one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
+    /// Its settings.
+    #[serde(flatten)]
+    pub edit: Edit<CredentialSettings>,
+    /// Return the transaction for the client to sign.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// How a secret is used.
+#[derive(Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct CredentialSettings {
     /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
     #[serde(default)]
     pub receivers: Vec<String>,
@@ -50,9 +63,25 @@ pub struct StoreInput {
     /// The webhook's payload format. By default, the full notice is sent as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub format: Option<http::WebhookFormat>,
-    /// Return the transaction for the client to sign.
-    #[serde(default)]
-    pub sign: bool,
+}
+
+impl Sealed {
+    /// Splits the credential into its secret and its settings. An OAuth account has no secret that a person stores.
+    pub(in crate::credentials) fn parts(&self) -> (Option<&str>, CredentialSettings) {
+        let usual = CredentialSettings { receivers: self.receivers().into(), ..Default::default() };
+        match self {
+            Self::Webhook { address, format } => {
+                (Some(address), CredentialSettings { format: *format, ..usual })
+            }
+            Self::Password { password, user, .. } => {
+                (Some(password), CredentialSettings { user: user.clone(), ..usual })
+            }
+            Self::ApiKey { key, header, .. } => {
+                (Some(key), CredentialSettings { api_key: true, header: header.clone(), ..usual })
+            }
+            Self::Oauth(grant) => (None, CredentialSettings { user: grant.user.clone(), ..usual }),
+        }
+    }
 }
 
 pub(super) async fn store(
@@ -60,24 +89,74 @@ pub(super) async fn store(
     context: Context,
     input: StoreInput,
 ) -> Result<Concluded> {
-    let name = input.name.clone();
-    let sign = input.sign;
-    let sealed = checked(input)?;
+    let (name, sign) = (input.name.clone(), input.sign);
+    let key = key(&name)?;
+    let at = key.clone();
+    let read = move |capsules: &Capsules, view: &View| {
+        let Some(stored) = kv::get(view, &at)? else { return Ok((None, 0)) };
+        Ok((sealed::unseal::<Sealed>(capsules, view, &at, &stored.value)?, stored.modify))
+    };
+    let (stored, revision) = outbound.capsules.inspect(Freshness::Linearizable, read).await?;
+    let sealed = changed(input, stored.as_ref())?;
     check_room(&outbound, &name).await?;
-    let change = sealed::seal(&outbound.capsules, &key(&name)?, &sealed).await?;
+    let change = sealed::seal(&outbound.capsules, &key, &sealed).await?;
+    // An extension may write its own credentials, but not read their keys, which a condition does.
+    let change = change.expect(&key, (!is_own(&name)).then_some(revision));
     conclude(&outbound, &context, &name, change, sign).await
 }
 
-fn checked(input: StoreInput) -> Result<Sealed> {
-    let StoreInput { name, secret, mut receivers, receiver, user, api_key, header, .. } = input;
+/// Returns what the credential `stored` becomes.
+fn changed(input: StoreInput, stored: Option<&Sealed>) -> Result<Sealed> {
+    let StoreInput { name, secret, mut edit, .. } = input;
+    let subject = format!("credential {name}");
+    // Nobody but an extension itself relies on what it has stored.
+    edit.replace |= is_own(&name);
+    let (old_secret, old) = stored.map(Sealed::parts).unzip();
+    let mut settings = edit.apply(&subject, old.as_ref())?;
+    if edit.patch.names("receiver") && !edit.patch.names("receivers") {
+        settings.receivers.clear();
+    }
+    let base = old_secret.zip(old).filter(|_| !edit.replace);
+    let Some((old_secret, old)) = base else {
+        let secret = secret.ok_or_else(|| Error::invalid(format!("{subject}: needs a secret")))?;
+        return checked(&name, secret, settings);
+    };
+    let is_taken = || {
+        Error::conflict(format!(
+            "{subject}: exists with other settings; choose another name, or give it whole with --replace"
+        ))
+    };
+    let old_secret = old_secret.ok_or_else(is_taken)?;
+    let is_new_secret = secret.is_some();
+    let sealed = checked(&name, secret.unwrap_or_else(|| old_secret.to_owned()), settings)?;
+    let (_, new) = sealed.parts();
+    if is_new_secret && new != old {
+        return Err(is_taken());
+    }
+    // Whoever may change a credential may not read it, and so must not send it elsewhere.
+    if new.receivers != old.receivers {
+        return Err(Error::conflict(format!(
+            "{subject}: its secret goes only to {}; to use another address, enter the secret again, with --replace",
+            if old.receivers.is_empty() {
+                "its own address".into()
+            } else {
+                old.receivers.join(" and ")
+            }
+        )));
+    }
+    Ok(sealed)
+}
+
+fn checked(name: &str, secret: String, settings: CredentialSettings) -> Result<Sealed> {
+    let CredentialSettings { mut receivers, receiver, user, api_key, header, format } = settings;
     let refused = |fault: &str| Err(Error::invalid(format!("credential {name}: {fault}")));
-    check_line(&name, "secret", &secret, SECRET_BYTES_MAX)?;
-    check_user(&name, user.as_deref())?;
+    check_line(name, "secret", &secret, SECRET_BYTES_MAX)?;
+    check_user(name, user.as_deref())?;
     receivers.extend(receiver);
     let is_key = api_key || header.is_some();
-    if receivers.is_empty() && !is_key && user.is_none() && !is_own(&name) {
+    if receivers.is_empty() && !is_key && user.is_none() && !is_own(name) {
         return match http::address(&secret) {
-            Some(_) => Ok(Sealed::Webhook { address: secret, format: input.format }),
+            Some(_) => Ok(Sealed::Webhook { address: secret, format }),
             None => refused(
                 "the secret is not an address like https://HOST/PATH; for a password, name its receiver with --for",
             ),
@@ -85,7 +164,7 @@ fn checked(input: StoreInput) -> Result<Sealed> {
     }
     let receivers = check_receivers(&receivers)?;
     let header = header.map(|it| it.to_ascii_lowercase());
-    if input.format.is_some() {
+    if format.is_some() {
         refused("only a webhook has a format; leave --format out")
     } else if !is_key {
         Ok(Sealed::Password { password: secret, user, receivers })

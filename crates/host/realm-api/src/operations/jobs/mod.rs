@@ -62,7 +62,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             "Gives a worker the bytes that the next attempt of a job begins with.",
             need_sys(jobs::CLAIM),
             with(realm, |realm, context: Context, IdInput { id }| async move {
-                let may_read = context.authority.allow(&context.caller, &need_sys(jobs::READ));
+                let may_read = context.allow_now(&need_sys(jobs::READ));
                 let key = context.caller.key;
                 let reader = move |queue: &Queue| lists::checkpoint(queue, id, &key, may_read);
                 Queue::open(&realm, context.read).await?.read(reader).await
@@ -98,11 +98,8 @@ struct Queue {
 }
 
 impl Queue {
-    /// Opens the job queue. Fails if the realm's semantics version predates jobs.
     async fn open(realm: &Realm, read: Freshness) -> Result<Self> {
-        let view = realm.view(read).await?;
-        realm.check_switched("jobs", &view).await?;
-        Self::of(realm, view)
+        Self::of(realm, realm.view(read).await?)
     }
 
     fn of(realm: &Realm, view: View) -> Result<Self> {

@@ -8,7 +8,7 @@ use super::{
 };
 use althing_machine::Fault;
 use althing_operations::{
-    Context, Freshness, Operation,
+    Context, Freshness, Operation, Polls,
     jobs::{JobHeld, POLL, POLL_HELD_MAX, POLL_WAIT_MS_MAX, PollInput, Polled},
     text, with,
 };
@@ -25,17 +25,18 @@ use tokio::{
 const RECHECK: Duration = Duration::from_millis(500);
 
 pub(super) fn operation(realm: &Arc<Realm>) -> Operation {
-    let polls = Arc::new(Polls { realm: Arc::clone(realm), pulse: Mutex::default() });
+    let polls = Arc::new(Poller { realm: Arc::clone(realm), pulse: Mutex::default() });
     Operation::needing(
         POLL,
         "Waits until a worker's claim would get a job, or until an attempt of the worker is over.",
         need_sys(jobs::CLAIM),
         with(&polls, poll),
     )
+    .polls(Polls::Jobs)
     .example(json!({"worker": "desktop", "jobs_max": 4}))
 }
 
-struct Polls {
+struct Poller {
     realm: Arc<Realm>,
     /// Locked for the duration of each check, so that all polls together use at most one thread.
     pulse: Mutex<Pulse>,
@@ -58,8 +59,8 @@ struct CheckedCounts {
     interruptions: Option<u64>,
 }
 
-async fn poll(polls: Arc<Polls>, context: Context, input: PollInput) -> Result<Polled> {
-    let asked = Arc::new(PollRequest::of(input, &context)?);
+async fn poll(polls: Arc<Poller>, context: Context, input: PollInput) -> Result<Polled> {
+    let asked = Arc::new(PollRequest::of(input, &polls.realm, &context)?);
     if asked.worker.0 != context.caller.key {
         context.allow(&need_sys(jobs::READ)).await?;
     }
@@ -92,7 +93,7 @@ async fn poll(polls: Arc<Polls>, context: Context, input: PollInput) -> Result<P
     }
 }
 
-impl Polls {
+impl Poller {
     /// Returns any updates and, if it is another worker's turn, when that turn ends.
     async fn check(
         &self,
@@ -133,7 +134,7 @@ impl Polls {
 }
 
 impl PollRequest {
-    fn of(input: PollInput, context: &Context) -> Result<Self> {
+    fn of(input: PollInput, realm: &Realm, context: &Context) -> Result<Self> {
         let PollInput { worker, key, jobs_max, room, has_suspect, held, seen, wait_ms, job } =
             input;
         for (field, size, most) in [
@@ -148,6 +149,8 @@ impl PollRequest {
             }
         }
         let key = key.map_or(Ok(context.caller.key), |key| text::public_key("key", &key))?;
+        // The queue knows a worker by the person for whom its key signs.
+        let key = realm.grants()?.0.person_of(&key);
         let room = room.into_iter().map(|(selector, jobs_max)| v1::JobLimit { selector, jobs_max });
         let claim = v1::JobClaim {
             worker: worker.clone(),

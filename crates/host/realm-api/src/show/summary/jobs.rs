@@ -36,7 +36,9 @@ pub(super) fn of_jobs(method: &str, args: &Value, output: &Value) -> Option<Summ
         "jobs.cancel" => on_job("cancelled", "cancel"),
         "jobs.retry" => on_job("retried", "retry"),
         "jobs.configure" => SummaryAction::new("changed", "change", "the rules of the queue"),
-        "jobs.schedule" => SummaryAction::new("set", "set", the("schedule")).many("schedules"),
+        "jobs.schedule" | "jobs.reschedule" => {
+            SummaryAction::new("set", "set", the("schedule")).many("schedules")
+        }
         "jobs.unschedule" => {
             SummaryAction::new("removed", "remove", the("schedule")).many("schedules")
         }

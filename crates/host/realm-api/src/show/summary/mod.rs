@@ -9,6 +9,7 @@ use althing_operations::text::on_one_line;
 use althing_protocol::{
     ACTOR, SYS, TokenRole,
     capsules::{CALL, WRITE},
+    grant::{NOBODY, OPENED},
 };
 use serde_json::Value;
 
@@ -16,6 +17,9 @@ use serde_json::Value;
 const NAME_CHARS_MAX: usize = 80;
 /// Maximum groups of similar actions listed in a summary. The rest are only counted.
 const RUNS_MAX: usize = 3;
+
+/// Finds what the person with a key is called.
+pub(super) type NameOf<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// One action in a summary.
 #[derive(Debug, PartialEq)]
@@ -56,9 +60,9 @@ struct Run {
 }
 
 /// The summary of `entry`.
-pub(super) fn of(entry: &ShownEntry) -> String {
+pub(super) fn of(entry: &ShownEntry, name_of: NameOf<'_>) -> String {
     match entry.kind.as_str() {
-        "signed" => signed(&entry.instructions),
+        "signed" => signed(&entry.instructions, name_of),
         "checkpoint" => {
             let index = entry.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.index);
             format!("agreed on the state of entry {index}")
@@ -68,9 +72,9 @@ pub(super) fn of(entry: &ShownEntry) -> String {
     }
 }
 
-pub(super) fn signed(instructions: &[ShownInstruction]) -> String {
+pub(super) fn signed(instructions: &[ShownInstruction], name_of: NameOf<'_>) -> String {
     in_runs(instructions.iter().map(|instruction| {
-        (deed(instruction), instruction.outcome.as_ref().is_none_or(|outcome| outcome.ok))
+        (deed(instruction, name_of), instruction.outcome.as_ref().is_none_or(|outcome| outcome.ok))
     }))
 }
 
@@ -122,7 +126,7 @@ fn tick(entry: &ShownEntry) -> String {
     if words.is_empty() { "did what was due".to_owned() } else { words }
 }
 
-fn deed(instruction: &ShownInstruction) -> SummaryAction {
+fn deed(instruction: &ShownInstruction, name_of: NameOf<'_>) -> SummaryAction {
     let args = instruction.args.as_ref().unwrap_or(&Value::Null);
     let output = instruction.outcome.as_ref().and_then(|outcome| outcome.output.as_ref());
     let output = output.unwrap_or(&Value::Null);
@@ -134,7 +138,7 @@ fn deed(instruction: &ShownInstruction) -> SummaryAction {
         SYS => of_keys(&instruction.method, args, output)
             .or_else(|| jobs::of_jobs(&instruction.method, args, output))
             .or_else(|| jobs::of_leases(&instruction.method, args, output))
-            .or_else(|| of_grants(&instruction.method, args))
+            .or_else(|| of_grants(&instruction.method, args, name_of))
             .or_else(|| of_programs(&instruction.method, args))
             .or_else(|| of_members(&instruction.method, args, output)),
         ACTOR => of_actors(&instruction.method, args),
@@ -170,9 +174,22 @@ fn of_keys(method: &str, args: &Value, output: &Value) -> Option<SummaryAction> 
     })
 }
 
-fn of_grants(method: &str, args: &Value) -> Option<SummaryAction> {
+fn of_grants(method: &str, args: &Value, name_of: NameOf<'_>) -> Option<SummaryAction> {
     let role = || text(args, "role");
+    let holder = |key: &str| name_of(key).map_or_else(|| "a key".to_owned(), |name| named(&name));
+    let member = || holder(args["key"].as_str().unwrap_or_default());
     Some(match method {
+        "grant" if args["subject"] == NOBODY && args["method"] == OPENED => {
+            SummaryAction::new("opened", "open", text(args, "prefix"))
+        }
+        "grant" if args["subject"] == NOBODY && args["exclusive"] == true => {
+            let [program, method, path] = ["program", "method", "prefix"].map(|it| text(args, it));
+            SummaryAction::new(
+                "reserved",
+                "reserve",
+                format!("{path} for its holders ({program}/{method})"),
+            )
+        }
         "grant" => {
             let program = text(args, "program");
             let method = text(args, "method");
@@ -182,13 +199,20 @@ fn of_grants(method: &str, args: &Value) -> Option<SummaryAction> {
             };
             let subject = text(args, "subject");
             let subject = match subject.split_once(':') {
-                Some(("key", _)) => "a key".to_owned(),
+                Some(("key", key)) => holder(key),
                 Some((kind, name)) => format!("{kind} {name}"),
                 None => subject,
             };
             SummaryAction::new("granted", "grant", format!("{program}/{method}{at} to {subject}"))
         }
         "revoke" => SummaryAction::new("revoked", "revoke", format!("grant {}", args["id"])),
+        "people.add_device" if args["code_ends_us"] != 0 => {
+            SummaryAction::new("made", "make", "a sign-in code")
+        }
+        "people.add_device" => {
+            SummaryAction::new("added", "add", format!("the device {}", text(args, "name")))
+        }
+        "people.sign_out" => SummaryAction::new("signed out", "sign out", "a device"),
         "role_add" | "role_remove" => match (TokenRole::parse(&role()), method) {
             (Some(TokenRole::End(_)), "role_add") => {
                 SummaryAction::new("set", "set", "the expiry of a token")
@@ -203,10 +227,10 @@ fn of_grants(method: &str, args: &Value) -> Option<SummaryAction> {
                 SummaryAction::new("ended", "end", format!("the token {name}"))
             }
             (None, "role_add") => {
-                SummaryAction::new("gave", "give", format!("a key the role {}", role()))
+                SummaryAction::new("gave", "give", format!("{} the role {}", member(), role()))
             }
             (None, _) => {
-                SummaryAction::new("took", "take", format!("the role {} from a key", role()))
+                SummaryAction::new("took", "take", format!("the role {} from {}", role(), member()))
             }
         },
         _ => return None,
@@ -347,6 +371,8 @@ mod tests {
         let txn = json!({"conditions": [], "success": [{"put": {}}, {"get": {}}, {"delete": {}}], "failure": []});
         let grant =
             json!({"subject": "role:reader", "program": "sys", "method": "get", "prefix": "/a"});
+        let reservation = json!({"subject": NOBODY, "program": "sys", "method": "get", "prefix": "/a", "exclusive": true});
+        let role = |key: &str| ok("sys", "role_add", json!({"role": "owner", "key": key}));
         let stage = json!({"program": "counter", "manifest": {"version": "1.2.0"}});
         for (instructions, words) in [
             (vec![put("/notes/first")], "put /notes/first"),
@@ -361,6 +387,9 @@ mod tests {
                 "put /a, failed to call shop/buy",
             ),
             (vec![ok("sys", "txn", txn)], "changed 2 keys in one step"),
+            (vec![role("aa")], "gave Änne the role owner"),
+            (vec![role("bb")], "gave a key the role owner"),
+            (vec![ok("sys", "grant", reservation)], "reserved /a for its holders (sys/get)"),
             (vec![ok("sys", "grant", grant)], "granted sys/get at /a to role reader"),
             (
                 vec![
@@ -376,13 +405,13 @@ mod tests {
                 "put /a, deleted /a, put /a, and 2 more",
             ),
         ] {
-            assert_eq!(signed(&instructions), words);
+            assert_eq!(signed(&instructions, &|key| (key == "aa").then(|| "Änne".into())), words);
         }
     }
 
     #[test]
     fn untrusted_names_are_truncated_to_one_line() {
-        let put = |key: &str| signed(&[ok("sys", "put", json!({ "key": key }))]);
+        let put = |key: &str| signed(&[ok("sys", "put", json!({ "key": key }))], &|_| None);
         assert_eq!(put("<b>a</b>"), "put <b>a</b>");
         assert_eq!(put("a\n\u{202e}b\u{1b}[2J"), "put a\u{fffd}\u{fffd}b\u{fffd}[2J");
         assert_eq!(put(&"ä".repeat(500)).chars().count(), "put ".len() + NAME_CHARS_MAX);

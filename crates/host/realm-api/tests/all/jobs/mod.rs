@@ -5,9 +5,9 @@ mod reasons;
 
 use crate::{
     common::{Calls, World, call, key, output},
-    nodes::{found_at, founder, join},
+    nodes::{founder, join},
 };
-use althing_protocol::{Batch, Kind, SecretKey, decode, jobs, sign, sys, v1};
+use althing_protocol::{Kind, SecretKey, decode, jobs, sys, v1};
 use serde_json::{Value, json};
 
 fn worker() -> SecretKey {
@@ -171,39 +171,4 @@ async fn an_actor_is_notified_when_a_job_is_done() {
     world.work(jobs::complete(&v1::JobComplete { held, ..Default::default() })).await;
     let heard = state().await;
     assert_eq!(heard["event"]["data"], json!({"attempt": 1, "id": id, "type": "x"}), "{heard}");
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn job_operations_require_the_semantics_switch() {
-    let dir = tempfile::tempdir().unwrap();
-    let leader = found_at(dir.path(), 1).await;
-    let follower = join(&leader, dir.path(), 2).await;
-    let key = founder();
-    let signed = |session, instruction| {
-        let realm = leader.id();
-        let author = key.public();
-        let instructions = vec![instruction];
-        sign(&key, Batch { realm, author, session, sequence: 9, instructions })
-    };
-    let opened = leader.submit(signed(0, sys::session_open("test"))).await.unwrap();
-    let session = decode::<v1::SessionOpened>("session", &output(&opened[0])).unwrap().session;
-    for realm in [&leader, &follower] {
-        let mut errors = vec![realm.submit(signed(session, offer("desk", 1))).await.unwrap_err()];
-        for operation in althing_realm_api::operations(realm) {
-            let name = &operation.descriptor().name;
-            let example = &operation.descriptor().example;
-            if name.contains(":jobs.") || name.contains(":leases.") {
-                errors.push(call(realm, &key, name, json!(example)).await.unwrap_err());
-            }
-        }
-        let words = "this realm runs semantics 1; `althing semantics 2` switches it";
-        assert!(errors.iter().all(|error| error.message.contains(words)), "{errors:#?}");
-    }
-    follower.shutdown().await.unwrap();
-    let alone = call(&leader, &key, "query:jobs.list.v1", json!({})).await.unwrap_err();
-    assert!(
-        alone.kind == Kind::Conflict && alone.message.contains("2 is not responding"),
-        "{alone}"
-    );
-    leader.shutdown().await.unwrap();
 }

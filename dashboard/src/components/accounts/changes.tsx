@@ -1,0 +1,97 @@
+// The forms that correct a stored mailbox or credential.
+
+import { useState } from "preact/hooks";
+import { type Credential, isTyped, type Mailbox, SECRETS } from "../../accounts.ts";
+import { useSender } from "../../send.ts";
+import { Failure } from "../failure.tsx";
+import { Buttons, Field, imapAddress, read, type Typed } from "./fields.tsx";
+
+const STORE = "action:credentials.store.v1";
+
+interface MailboxProps {
+  mailbox: Mailbox;
+  /** Its login, if that is a password. */
+  login: Credential | undefined;
+  close: () => void;
+}
+
+export function ChangeMailbox({ mailbox: current, login, close }: MailboxProps) {
+  // The form keeps what it was opened with, so it must not adopt a later revision.
+  const [mailbox] = useState(current);
+  const { sending, send } = useSender();
+  const [folder, secondFolder] = mailbox.folders;
+  const changeLogin = ({ name, receivers = [] }: Credential, address: string, typed: Typed) => {
+    const [user, secret] = [typed("user").trim(), typed("secret")];
+    // A login that is also for other servers stays so.
+    const others = receivers.length === 1 ? [] : receivers;
+    const settings = {
+      user,
+      receivers: address === mailbox.address ? receivers : [...others, address],
+    };
+    return send(STORE, { name, ...settings, ...(secret !== "" && { secret, replace: true }) });
+  };
+  const submit = async (event: SubmitEvent) => {
+    const typed = read(event);
+    const address = login ? imapAddress(typed("server")) : mailbox.address;
+    if (login && !(await changeLogin(login, address, typed))) return;
+    const folders = secondFolder === undefined ? [typed("folder").trim()] : mailbox.folders;
+    const input = {
+      account: mailbox.name,
+      source: { address, folders },
+      revision: mailbox.revision ?? null,
+    };
+    if (await send("action:mail.connect.v1", input)) close();
+  };
+  return (
+    <form class="card" aria-label={`Change ${mailbox.name}`} onSubmit={submit}>
+      {login && (
+        <>
+          <Field name="server" label="IMAP server" stored={mailbox.address} />
+          <Field name="user" label="User" stored={login.user ?? ""} />
+          <Field name="secret" label="Password" isOptional />
+          <small>Leave it empty to keep the password. Another server needs it again.</small>
+        </>
+      )}
+      {secondFolder === undefined && (
+        <Field name="folder" label="Folder to copy" stored={folder ?? ""} />
+      )}
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+      <Buttons label="Save" isOff={sending.state === "waiting"} close={close} />
+    </form>
+  );
+}
+
+export function ChangeCredential(props: { credential: Credential; close: () => void }) {
+  const [{ name, kind, user, receivers, revision }] = useState(props.credential);
+  const { sending, send } = useSender();
+  const [receiver, secondReceiver] = receivers ?? [];
+  // The node does not show all settings of the other kinds, so giving them again would lose some.
+  const isLogin = kind === "password" && receiver !== undefined && secondReceiver === undefined;
+  const submit = async (event: SubmitEvent) => {
+    const typed = read(event);
+    const input = {
+      name,
+      revision: revision ?? null,
+      secret: typed("secret"),
+      ...(isLogin && {
+        receivers: [typed("receiver").trim()],
+        user: typed("user").trim(),
+        replace: true,
+      }),
+    };
+    if (await send(STORE, input)) props.close();
+  };
+  return (
+    <form class="card" aria-label={`Change ${name}`} onSubmit={submit}>
+      {isLogin && <Field name="receiver" label="Only for this address" stored={receiver} />}
+      {isLogin && <Field name="user" label="User" stored={user ?? ""} />}
+      <Field name="secret" label={isTyped(kind) ? SECRETS[kind] : "Secret"} />
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+      <Buttons label="Save" isOff={sending.state === "waiting"} close={props.close} />
+    </form>
+  );
+}

@@ -1,0 +1,58 @@
+// Makes the recovery key. Its words are shown once, and count only after they are written down.
+
+import { useState } from "preact/hooks";
+import type { Schemas } from "../../operations.ts";
+import { useSender } from "../../send.ts";
+import { Allowed } from "../allowed.tsx";
+import { Failure } from "../failure.tsx";
+
+export function RecoveryKey() {
+  const [draft, setDraft] = useState<Schemas["RecoveryDraft"] | null>(null);
+  const { sending, send } = useSender();
+  const isWaiting = sending.state === "waiting";
+  return (
+    <>
+      <p>
+        Backups need a recovery key: 24 words on paper. They open every backup and give full control
+        of the house, so keep them away from the machines and the backups.
+      </p>
+      {draft && (
+        <>
+          <ol aria-label="Recovery words" class="recovery-words">
+            {draft.words.map((word, place) => (
+              <li key={place}>{word}</li>
+            ))}
+          </ol>
+          <p class="attention">
+            Write them down now, and then press the button: only that makes them valid. No machine
+            can show them again.
+          </p>
+        </>
+      )}
+      <Allowed to="grant" otherwise="An owner of the house can make it here.">
+        <div class="buttons">
+          {draft ? (
+            <button
+              type="button"
+              disabled={isWaiting}
+              onClick={() => send("action:recovery.adopt.v1", { key: draft.key })}
+            >
+              I have written them down
+            </button>
+          ) : (
+            <button
+              type="button"
+              disabled={isWaiting}
+              onClick={async () => setDraft(await send("action:recovery.draft.v1", {}))}
+            >
+              Make the recovery key
+            </button>
+          )}
+        </div>
+      </Allowed>
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+    </>
+  );
+}

@@ -2,6 +2,9 @@
 //! and requires root.
 //!
 //! Clients stay outside. A thread in each machine's namespace forwards their connections.
+//!
+//! The bridge has a namespace too. Whenever an interface of the host gains or loses an address, Chromium fails its waiting
+//! requests, and the page's tests run beside these.
 
 use crate::{HTTP_PORT, Machine, launched};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
@@ -19,9 +22,11 @@ use tokio::{io::copy_bidirectional, net::TcpStream};
 const NOWHERE: &str = "02:00:00:00:00:ff";
 /// The interface inside each namespace.
 const CABLE: &str = "eth0";
+const BRIDGE: &str = "lan";
 
 pub struct Network {
-    bridge: String,
+    /// The namespace of the bridge.
+    switch: String,
     count: usize,
 }
 
@@ -29,22 +34,22 @@ impl Network {
     pub fn of(count: usize) -> Self {
         static MADE: AtomicUsize = AtomicUsize::new(0);
         let made = MADE.fetch_add(1, Ordering::Relaxed);
-        // Interface names are limited to 15 characters.
-        let network = Self { bridge: format!("al{}{}", id(), (b'a' + made as u8) as char), count };
+        let network = Self { switch: format!("althing-{}-{made}", id()), count };
         network.build().expect("a network to cut needs root and `ip netns`");
         network
     }
 
     fn build(&self) -> Result<(), String> {
-        let bridge = &self.bridge;
-        ip(&format!("link add {bridge} type bridge"))?;
-        ip(&format!("link set {bridge} up"))?;
+        let switch = &self.switch;
+        ip(&format!("netns add {switch}"))?;
+        ip(&format!("-n {switch} link add {BRIDGE} type bridge"))?;
+        ip(&format!("-n {switch} link set {BRIDGE} up"))?;
         for place in 0..self.count {
             let space = self.space(place);
-            let end = self.end(place);
+            let port = port(place);
             ip(&format!("netns add {space}"))?;
-            ip(&format!("link add {end} type veth peer name {CABLE} netns {space}"))?;
-            ip(&format!("link set {end} master {bridge} up"))?;
+            ip(&format!("-n {switch} link add {port} type veth peer name {CABLE} netns {space}"))?;
+            ip(&format!("-n {switch} link set {port} master {BRIDGE} up"))?;
             ip(&format!("-n {space} address add {}/24 dev {CABLE}", address(place)))?;
             ip(&format!("-n {space} link set {CABLE} up"))?;
             ip(&format!("-n {space} link set lo up"))?;
@@ -54,12 +59,7 @@ impl Network {
 
     /// The namespace of a machine.
     fn space(&self, place: usize) -> String {
-        format!("{}{place}", self.bridge)
-    }
-
-    /// The bridge-side interface of a machine.
-    fn end(&self, place: usize) -> String {
-        format!("{}v{place}", self.bridge)
+        format!("{}-{place}", self.switch)
     }
 
     /// Creates one machine per namespace.
@@ -133,12 +133,12 @@ impl Network {
 
     /// Disconnects a machine from the network.
     pub fn cut(&self, place: usize) {
-        ip(&format!("link set {} down", self.end(place))).unwrap();
+        ip(&format!("-n {} link set {} down", self.switch, port(place))).unwrap();
     }
 
     /// Reconnects a machine to the network.
     pub fn plug_in(&self, place: usize) {
-        ip(&format!("link set {} up", self.end(place))).unwrap();
+        ip(&format!("-n {} link set {} up", self.switch, port(place))).unwrap();
     }
 
     /// Drops traffic in one direction only.
@@ -161,16 +161,20 @@ impl Network {
 impl Drop for Network {
     fn drop(&mut self) {
         for place in 0..self.count {
-            let _ = ip(&format!("link delete {}", self.end(place)));
             let _ = ip(&format!("netns delete {}", self.space(place)));
         }
-        let _ = ip(&format!("link delete {}", self.bridge));
+        let _ = ip(&format!("netns delete {}", self.switch));
     }
 }
 
 /// Returns the peer IP address of the machine at index `place`.
 pub fn address(place: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 61, 0, 1 + place as u8)
+}
+
+/// The bridge-side interface of a machine.
+fn port(place: usize) -> String {
+    format!("port{place}")
 }
 
 fn ip(args: &str) -> Result<(), String> {

@@ -12,18 +12,20 @@ interface MailboxProps {
   mailbox: Mailbox;
   /** Its login, if that is a password. */
   login: Credential | undefined;
+  /** Whether another mailbox has the same login. */
+  sharesLogin: boolean;
   close: () => void;
 }
 
-export function ChangeMailbox({ mailbox: current, login, close }: MailboxProps) {
+export function ChangeMailbox({ mailbox: current, login, sharesLogin, close }: MailboxProps) {
   // The form keeps what it was opened with, so it must not adopt a later revision.
   const [mailbox] = useState(current);
   const { sending, send } = useSender();
   const [folder, secondFolder] = mailbox.folders;
   const changeLogin = ({ name, receivers = [] }: Credential, address: string, typed: Typed) => {
     const [user, secret] = [typed("user").trim(), typed("secret")];
-    // A login that is also for other servers stays so.
-    const others = receivers.length === 1 ? [] : receivers;
+    // A login that is also for other servers or mailboxes stays so.
+    const others = receivers.length === 1 && !sharesLogin ? [] : receivers;
     const settings = {
       user,
       receivers: address === mailbox.address ? receivers : [...others, address],

@@ -48,9 +48,9 @@ function Item({ mailbox, all }: { mailbox: Mailbox; all: Mailbox[] }) {
   const mayChange = useAccess().may("put", `/.althing/mail/${name}`);
   const credentials = useAnswer("query:credentials.list.v1").value?.credentials ?? [];
   const login = credentials.find((it) => it.name === mailbox.credential && it.kind === "password");
+  const sharesLogin = all.filter((it) => it.credential === mailbox.credential).length > 1;
   // The form has stored it with the mailbox, and its name would stay taken.
-  const takesLogin =
-    login?.name === name && all.filter((it) => it.credential === name).length === 1;
+  const takesLogin = login?.name === name && !sharesLogin;
   const remove = async (send: Send) => {
     // Not `send`: this item may be gone by the time of the answer.
     await change("action:mail.disconnect.v1", { account: name });
@@ -73,7 +73,7 @@ function Item({ mailbox, all }: { mailbox: Mailbox; all: Mailbox[] }) {
       }
       below={
         isChanging && (
-          <ChangeMailbox mailbox={mailbox} login={login} close={() => setChanging(false)} />
+          <ChangeMailbox mailbox={mailbox} login={login} sharesLogin={sharesLogin} close={() => setChanging(false)} />
         )
       }
     >

@@ -1,6 +1,6 @@
 //! Refuses grants and roles that the log would accept, but that would not do what they seem to.
 
-use crate::{revocation::arguments, visitors::name_in};
+use crate::revocation::arguments;
 use althing_operations::{Registry, misspelt_method};
 use althing_protocol::{Error, PublicKey, Result, v1};
 use althing_realm::Realm;
@@ -45,8 +45,7 @@ fn check_is_no_device(realm: &Realm, key: &PublicKey) -> Result<()> {
     if person == *key {
         return Ok(());
     }
-    let id =
-        grants.roles(&person).find_map(name_in).map_or_else(|| person.to_string(), str::to_owned);
+    let id = grants.token_name(&person).map_or_else(|| person.to_string(), str::to_owned);
     Err(Error::invalid(format!(
         "key {key}: is a device of {id}, and has only that person's rights; give the right to {id}, or make a token \
          of its own with `althing token new`"

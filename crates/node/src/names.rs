@@ -5,7 +5,6 @@
 use crate::api;
 use crate::callers::Callers;
 use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
-use crate::visitors;
 use althing_context::{Features, NamedKey, titles::TitleKind};
 use althing_operations::{Nothing, Operation, RequiredGrant, text::on_one_line};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result, SYS};
@@ -66,7 +65,7 @@ pub(crate) async fn list(
     let (grants, _) = realm.grants()?;
     let mut names = Vec::new();
     names.extend(own.iter().map(|(token, _)| Named::new(token.key, &token.name, "token")));
-    for (name, key) in visitors::named(&grants) {
+    for (name, key) in grants.tokens() {
         names.push(Named::new(key, name, "token"));
     }
     for (role, key) in grants.with_role(EXTENSION_ROLE) {

@@ -29,17 +29,10 @@ pub(crate) fn by_name(caller: &Caller, refusal: Error) -> Error {
     }
 }
 
-/// Lists the names and keys of all realm-wide tokens.
-pub(crate) fn named(grants: &GrantTable) -> Vec<(String, PublicKey)> {
-    let roles = grants.with_role(TOKEN_ROLE).into_iter();
-    roles.filter_map(|(role, key)| Some((name_in(role)?.to_owned(), key))).collect()
-}
-
 /// Returns the caller name for `key`. The name and key pair never collides with a node-local caller, extension or
 /// automation.
 fn caller_name(grants: &GrantTable, key: &PublicKey) -> String {
-    let role = grants.roles(key).find(|role| name_in(role).is_some());
-    role.map_or_else(|| format!("key:{key}"), str::to_owned)
+    grants.token_name(key).map_or_else(|| format!("key:{key}"), |name| TokenRole::Name(name).role())
 }
 
 /// Returns the grants, if `key` is a valid token, or a link that still shows something.
@@ -58,13 +51,6 @@ fn caller_of(realm: &Realm, signer: PublicKey) -> Option<(Caller, Arc<GrantTable
     let grants = grants_naming(realm, &key)?;
     let device = (signer != key).then_some(signer);
     Some((Caller { key, name: caller_name(&grants, &key), device }, grants))
-}
-
-pub(crate) fn name_in(role: &str) -> Option<&str> {
-    match TokenRole::parse(role)? {
-        TokenRole::Name(name) => Some(name),
-        TokenRole::End(_) => None,
-    }
 }
 
 #[derive(Default)]

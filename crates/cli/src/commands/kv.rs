@@ -5,7 +5,6 @@ mod watch;
 
 use super::confirm;
 use crate::{
-    commands::private::slips,
     pages::Pages,
     prelude::*,
     values::{self, Source},
@@ -171,14 +170,6 @@ async fn put(context: &Context, args: Put) -> Outcome {
         let input = CasInput { key, key_base64, expected, value, value_base64 };
         context.perform(KV_CAS, &input).await?
     };
-    if slips::is_odd(&args.key)
-        && !args.base64
-        && !context.out.json()
-        && let Ok(remote) = context.remote().await
-        && let Some(note) = slips::of_path(&remote, &args.key, "delete this key").await
-    {
-        context.out.note(&note);
-    }
     context.out.show(&output, || {
         let PutOutput { create, modify } = *output;
         let made = if create == modify { "created" } else { "changed" };

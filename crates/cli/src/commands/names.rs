@@ -112,7 +112,8 @@ impl Names {
         found.find(|other| other.key != first.key)
     }
 
-    /// Like [`Self::key`], but also accepts the abbreviated form of any key that has a name or a grant.
+    /// Like [`Self::key`], but also accepts the name of a removed person, and the abbreviated form of any key that has a
+    /// name or a grant.
     pub(super) async fn printed_key(&self, remote: &Remote, wanted: &str) -> Result<PublicKey> {
         let unknown = match self.key(wanted) {
             Err(error) if error.kind == Kind::NotFound => error,
@@ -122,7 +123,9 @@ impl Names {
         let grants = listed.map(|listed| listed.grants).unwrap_or_default();
         let granted = grants.iter().filter_map(|grant| grant.subject.strip_prefix("key:"));
         let named = self.keys.iter().map(|named| named.key.as_str());
-        let mut found = granted.chain(named).filter(|key| short(key) == wanted);
+        let called = self.titles.iter().flatten().filter(|(_, title)| *title == wanted);
+        let abbreviated = granted.chain(named).filter(|key| short(key) == wanted);
+        let mut found = abbreviated.chain(called.map(|(key, _)| key.as_str()));
         let first = found.next().filter(|first| found.all(|other| other == *first));
         first.ok_or(unknown)?.parse()
     }

@@ -136,8 +136,6 @@ fn making_a_photo_private_reports_what_remains_visible() {
         0,
         "/archive/b.jpg comes back",
     );
-    house.ends("--token-file ann.token file mv /photos/b.jpg /home/Ann/", 0, "outside the private");
-    house.ends("--token-file ann.token file put in/b.jpg /home/anna/", 0, "others can see it");
 }
 
 #[test]

@@ -6,6 +6,9 @@ use althing_protocol::{PublicKey, Result, SYS, grant::NOBODY, is_prefix, sys, v1
 use althing_realm::{Freshness, View, kv};
 use std::sync::Arc;
 
+/// The folder that has each person's private folder.
+pub const HOMES: &str = "/home";
+
 /// What the holder of a private folder may do there.
 pub const HOLDER_METHODS: [&str; 4] = ["get", "list", "put", "delete"];
 

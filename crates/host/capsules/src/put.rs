@@ -246,10 +246,12 @@ impl Capsules {
         access::allow_preparing(&self.realm, context, "put", &path).await?;
         let store = Arc::clone(&self.store);
         let records = Arc::clone(&self.records);
+        let writer = context.caller.key;
         let find = move |view: View, keys| {
             store.check_is_known()?;
             mount::check_is_writable(&view, &path)?;
             spelling::check_file(&records, &view, &path)?;
+            spelling::check_is_meant(&records.realm, &view, &writer, &path)?;
             let rule = Rule::of(&view, &path)?;
             let announced = Announced::default();
             let versioning = Versioning::of(&view, &path)?;

@@ -7,11 +7,12 @@ use crate::mounts;
 use crate::removal::{self, Removals};
 use crate::revocation;
 use althing_capsules::Capsules;
-use althing_capsules::spelling::{check_keys, may_reject_keys};
+use althing_capsules::spelling::{check_keys, may_miss_private_folder, may_reject_keys};
 use althing_operations::Caller;
 use althing_operations::memory::{BUDGET, Share};
 use althing_protocol::{Batch, PublicKey, Result, capsules::MOUNTS, v1, verify};
 use futures::FutureExt;
+use memchr::memmem;
 use prost::Message;
 
 /// The fields of an envelope's body that are needed before it is verified.
@@ -69,13 +70,7 @@ impl Host {
             {
                 return Err(revoked(&author.to_string()));
             }
-            // Like a denial, this error reveals only that a folder is private, so the signature need not be verified.
-            if may_reject_keys(&self.realm.privacy()?)
-                && let Ok(batch) = Batch::decode(&envelope)
-            {
-                check_keys(&self.realm, &batch.instructions)?;
-            }
-            let Some(batch) = guarded_batch(&envelope) else {
+            let Some(batch) = self.guarded_batch(&envelope, &grants.person_of(&author))? else {
                 return self.realm.submit(envelope).await;
             };
             let guards =
@@ -85,7 +80,25 @@ impl Host {
         self.metrics.observe("submit", run).await
     }
 
-    /// Checks `instructions` for what the log cannot know. [`guarded_batch`] must find every instruction that matters here.
+    /// Decodes the batch of `person` if it may contain an instruction that needs checking. The realm rejects malformed or
+    /// forged envelopes later.
+    fn guarded_batch(&self, envelope: &v1::Envelope, person: &PublicKey) -> Result<Option<Batch>> {
+        // Fast path: a substring search rules out nearly all envelopes without decoding them.
+        let words = [removal::METHOD, revocation::METHOD, "grant", "role_add", MOUNTS];
+        let has_word =
+            words.iter().any(|word| memmem::find(&envelope.body, word.as_bytes()).is_some());
+        if !has_word && !may_reject_keys(&self.realm.privacy()?) {
+            return Ok(None);
+        }
+        let Ok(batch) = Batch::decode(envelope) else { return Ok(None) };
+        // Like a denial, this error reveals only that a folder is private, so the signature need not be verified.
+        check_keys(&self.realm, &batch.instructions)?;
+        let is_guarded =
+            has_word || may_miss_private_folder(&self.realm, person, &batch.instructions)?;
+        Ok((is_guarded && verify(envelope, &batch.author).is_ok()).then_some(batch))
+    }
+
+    /// Checks `instructions` for what the log cannot know. [`Self::guarded_batch`] must find every instruction that matters here.
     pub(super) async fn guards(
         &self,
         author: PublicKey,
@@ -107,15 +120,6 @@ pub(crate) async fn memory_for_envelope(bytes: usize) -> Result<Share> {
 
 pub(crate) fn head(envelope: &v1::Envelope) -> Option<Head> {
     Head::decode(envelope.body.as_slice()).ok()
-}
-
-/// Decodes the batch if it may contain an instruction that needs checking. The realm rejects malformed or
-/// forged envelopes later.
-fn guarded_batch(envelope: &v1::Envelope) -> Option<Batch> {
-    // Fast path: a substring search rules out nearly all envelopes without decoding them.
-    let mut words = [removal::METHOD, revocation::METHOD, "grant", "role_add", MOUNTS].into_iter();
-    words.find_map(|word| memchr::memmem::find(&envelope.body, word.as_bytes()))?;
-    Batch::decode(envelope).ok().filter(|batch| verify(envelope, &batch.author).is_ok())
 }
 
 #[cfg(test)]

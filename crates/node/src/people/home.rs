@@ -4,7 +4,7 @@
 //! them for her, but only for `/home/ID`, only while that is unused, and only with rights that she has there.
 
 use super::{People, Person, is_owner, list::private_folders};
-use althing_capsules::{HOLDER_METHODS, need};
+use althing_capsules::{HOLDER_METHODS, HOMES, need};
 use althing_operations::{Context, Freshness};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
@@ -28,7 +28,7 @@ pub struct PrivateFolder {
 }
 
 pub(super) fn home_of(id: &str) -> String {
-    format!("/home/{id}")
+    format!("{HOMES}/{id}")
 }
 
 impl People {

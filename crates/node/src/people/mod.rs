@@ -17,7 +17,7 @@ pub use list::{PeopleList, PersonShown, SignedInDevice};
 pub use membership::{Estate, PersonAdded, PersonInput, RemoveInput, Removed, WhoInput};
 pub(crate) use membership::{check_name_is_free, retire_id};
 
-use crate::{LOCAL, api, data_dir, tokens::Tokens, visitors};
+use crate::{LOCAL, api, data_dir, tokens::Tokens};
 use althing_capsules::{Capsules, need};
 use althing_client::Keystore;
 use althing_context::{Feature, Features, NodeContext, RunningNode, Runs, titles::TitleKind};
@@ -54,13 +54,13 @@ fn everybody(capsules: &Capsules, view: &View) -> Result<Vec<Person>> {
     let guests = capsules.link_keys(view)?;
     let mut names = TitleKind::Person.list(view)?;
     let (grants, now_us) = capsules.realm().grants()?;
-    let mut tokens = visitors::named(&grants);
-    tokens.retain(|(_, key)| grants.names(key, now_us) && !guests.contains(key));
-    let person = |(id, key): (String, PublicKey)| {
-        let name = names.remove(&key.to_string()).unwrap_or_else(|| id.clone());
-        Person { key, id, name }
+    let tokens =
+        grants.tokens().filter(|(_, key)| grants.names(key, now_us) && !guests.contains(key));
+    let person = |(id, key): (&str, PublicKey)| {
+        let name = names.remove(&key.to_string()).unwrap_or_else(|| id.to_owned());
+        Person { key, id: id.to_owned(), name }
     };
-    Ok(tokens.into_iter().map(person).collect())
+    Ok(tokens.map(person).collect())
 }
 
 impl People {

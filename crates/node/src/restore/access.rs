@@ -1,6 +1,5 @@
 //! Who has access in a restored or recovered state, which knows nothing of later revocations.
 
-use crate::visitors;
 use althing_apps::HOOK_RECORDS;
 use althing_capsules::share;
 use althing_machine::{Halt, Images, Machine};
@@ -33,8 +32,8 @@ impl RestoredAccess {
     /// Blocks.
     pub(crate) fn of(view: &View, grants: &GrantTable) -> Result<Self> {
         let now_us = view.applied().timestamp_us;
-        let tokens = visitors::named(grants).into_iter();
-        let people = tokens.filter(|(_, key)| grants.names(key, now_us)).map(|(name, _)| name);
+        let tokens = grants.tokens().filter(|(_, key)| grants.names(key, now_us));
+        let people = tokens.map(|(name, _)| name.to_owned());
         // A guest token has a record too, but is listed by its name.
         let is_token = |key: &str| {
             key.parse::<PublicKey>().is_ok_and(|key| grants.roles(&key).next().is_some())

@@ -126,21 +126,9 @@ impl RightsManager {
             return Err(Error::invalid(format!("{path}: needs a holder; name at least one")));
         }
         self.check_has_no_companions(&context, &path).await?;
+        rights.check_no_holder_returns(&path, &holders)?;
         let mut change = Change::default();
         change.notes.push(format!("{path} is private, until: {}", opener(&path)));
-        let is_kept = |grant: &Grant| {
-            grant.prefix == path.as_bytes()
-                && grant.is_live(rights.now_us)
-                && grant.subject != NOBODY
-                && !holders.contains(&grant.subject)
-        };
-        if rights.grants.iter().any(|(_, grant)| is_kept(grant)) {
-            let note = format!(
-                "those who had a grant for {path} keep it, until: althing private remove {} NAME",
-                shell_word(&path)
-            );
-            change.notes.push(note);
-        }
         for spelling in twins.iter().chain([&path]) {
             change.in_turn(rights.closing(spelling, &holders)?.iter().map(sys::grant));
         }
@@ -269,12 +257,35 @@ impl Rights {
         Ok(grants)
     }
 
+    /// Refuses to close an opened folder for `holders` while others would still get in, as they did before it was opened.
+    fn check_no_holder_returns(&self, path: &str, holders: &[String]) -> Result<()> {
+        let grants = self.grants.iter().map(|(_, grant)| grant);
+        let here =
+            || grants.clone().filter(|it| it.prefix == path.as_bytes() && it.is_live(self.now_us));
+        let is_opened = here().any(|it| it.method == OPENED) && here().all(|it| !it.exclusive);
+        let others = here().filter(|it| it.subject != NOBODY && !holders.contains(&it.subject));
+        let others = BTreeSet::from_iter(others.map(|grant| self.name_of(&grant.subject)));
+        let Some(first) = others.first().filter(|_| is_opened) else { return Ok(()) };
+        Err(Error::conflict(format!(
+            "{path} was not made private, because {} would still get in; name them as holders too, or first run for \
+             each: althing private remove {} {first}",
+            Vec::from_iter(others.clone()).join(", "),
+            shell_word(path)
+        )))
+    }
+
+    /// The name of the token that `subject` is, or else the subject itself.
+    fn name_of<'a>(&'a self, subject: &'a str) -> &'a str {
+        let key = subject.strip_prefix("key:").and_then(|key| key.parse().ok());
+        key.and_then(|key| self.table.token_name(&key)).unwrap_or(subject)
+    }
+
     /// When a new grant for `holder` must expire, or 0. A token lives as long as its last grant, so that must not be later
     /// than the others.
     fn end_of_holder(&self, holder: &str) -> Result<u64> {
         let Some(key) = holder.strip_prefix("key:") else { return Ok(0) };
         let key = key.parse()?;
-        let name = self.table.roles(&key).find_map(crate::visitors::name_in);
+        let name = self.table.token_name(&key);
         match name.zip(self.table.ends_us(&key)) {
             Some((name, ends_us)) if !self.table.names(&key, self.now_us) => {
                 Err(Error::conflict(format!(

@@ -6,7 +6,7 @@ pub(crate) use issue::issue;
 pub use issue::{IssueInput, Issued};
 
 use crate::rights::{Change, Changed, Rights, need_to_plan};
-use crate::{api, callers::Callers, people, visitors};
+use crate::{api, callers::Callers, people};
 use althing_capsules::{Capsules, need, path::SECRETS};
 use althing_context::{Feature, NodeContext};
 use althing_operations::presets::{self, GUEST};
@@ -198,8 +198,7 @@ impl Tokens {
     pub(crate) fn listed(&self) -> Result<Vec<Listed>> {
         let (grants, now_us) = self.node.realm.grants()?;
         let own = self.callers.list().into_iter().map(|(own, us)| (own.name, own.key, us, false));
-        let everywhere =
-            visitors::named(&grants).into_iter().map(|(name, key)| (name, key, 0, true));
+        let everywhere = grants.tokens().map(|(name, key)| (name.to_owned(), key, 0, true));
         let tokens = own.chain(everywhere).map(|(name, key, created_us, is_everywhere)| Listed {
             name,
             key: key.to_string(),

@@ -64,6 +64,45 @@ async fn a_member_signs_out_her_lost_phone_and_keeps_everything() {
 }
 
 #[tokio::test]
+async fn a_write_that_narrowly_misses_the_private_folder_is_refused() {
+    let test = TestNode::start().await;
+    let anna = add(&test, "Anna Müller", "household").await.token;
+    let put = async |key: &str| {
+        test.call_as(&anna, "action:kv.put.v1", json!({"key": key, "value": "mine"})).await
+    };
+    for key in ["/home/anna/diary", "/home/diary", "/Home/anna-muller/a", "home/anna-muller/a"] {
+        let reply = put(key).await;
+        assert_eq!(reply.status, 403, "{key}");
+        assert!(reply.json().to_string().contains("store it in /home/anna-muller"), "{reply:?}");
+        assert_eq!(read(&test, &test.token, key).await, 404);
+    }
+
+    write(&test, &test.token, "/home/garden/plan").await;
+    let for_child = json!({"subject": "role:child", "program": "sys", "method": "get", "prefix": "/home/child"});
+    test.output("action:grant.add.v1", for_child).await;
+    for key in ["/home/anna-muller/diary", "/home/garden/seeds", "/home/child/a", "/shared/a"] {
+        write(&test, &anna, key).await;
+    }
+}
+
+#[tokio::test]
+async fn closing_an_opened_folder_lets_no_earlier_holder_in_unnamed() {
+    let test = TestNode::start().await;
+    let (ann, bob) = (add(&test, "Ann", "household").await, add(&test, "Bob", "household").await);
+    let (of_ann, of_bob) = (format!("key:{}", ann.key), format!("key:{}", bob.key));
+    test.output("action:private.add.v1", json!({"path": "/papers", "holders": [of_bob]})).await;
+    test.output("action:private.open.v1", json!({"path": "/papers"})).await;
+
+    let for_ann = json!({"path": "/papers", "holders": [of_ann]});
+    let refused = test.call("action:private.add.v1", for_ann.clone()).await;
+    assert!(refused.json().to_string().contains("private remove /papers bob"), "{refused:?}");
+    test.output("action:private.remove.v1", json!({"path": "/papers", "holder": of_bob})).await;
+    test.output("action:private.add.v1", for_ann).await;
+    write(&test, &ann.token, "/papers/will").await;
+    assert_eq!(read(&test, &bob.token, "/papers/will").await, 403);
+}
+
+#[tokio::test]
 async fn only_an_owner_acts_for_somebody_else() {
     let test = TestNode::start().await;
     add(&test, "Ann", "household").await;
@@ -151,7 +190,7 @@ async fn a_member_with_an_older_token_makes_her_own_private_folder_if_it_is_unus
     write(&test, ann, "/home/ann/diary").await;
     assert_eq!(read(&test, bob, "/home/ann/diary").await, 403);
 
-    write(&test, ann, "/home/bob/for-everybody").await;
+    write(&test, &test.token, "/home/bob/for-everybody").await;
     assert_eq!(test.call_as(bob, "action:person.home.v1", json!({})).await.status, 409);
     assert_eq!(read(&test, ann, "/home/bob/for-everybody").await, 200);
 }

@@ -6,11 +6,7 @@ use super::{
     select::{Item, check_is_no_folder, folder, placed, stat},
     source,
 };
-use crate::{
-    commands::{camera, private::slips},
-    prelude::*,
-    values::file_error,
-};
+use crate::{commands::camera, prelude::*, values::file_error};
 use althing_capsules::{
     Attributes, FilePath, FileTime,
     api::{CAPSULE_PUT, CameraPutInput, PutInput},
@@ -119,10 +115,6 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let jobs = plan(args)?;
     if let [Ok(Job { file: Some(_), path, .. })] = &jobs[..] {
         check_is_no_folder(&remote, path).await?;
-    }
-    let remedy = "move it there with `althing file mv`";
-    if let Some(note) = slips::of_path(&remote, &path::rooted(&args.path), remedy).await {
-        context.out.note(&note);
     }
     let cameras = camera_folders(&remote.client, context.globals.read).await?;
     let batch = Batch::new(context.out, jobs.iter().flatten().map(|job| job.bytes).sum());

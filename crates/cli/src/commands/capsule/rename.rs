@@ -95,7 +95,6 @@ async fn notes(remote: &Remote, route: &Route, check: &MoveCheck) -> Vec<String>
     let to = route.to.trim_end_matches('/');
     let exposure = check.exposure.iter().map(|why| format!("others see more at {to}: {why}"));
     let mut notes = Vec::from_iter(exposure);
-    notes.extend(slips::of_path(remote, to, "move it there").await);
     if check.hides {
         notes.extend(slips::of_hiding(remote, from).await);
     }

@@ -28,7 +28,7 @@ pub(super) fn has(folder: &str, path: &str) -> bool {
     is_prefix(folder.as_bytes(), path.as_bytes())
 }
 
-/// Warns if a copy leaves a private folder, or narrowly misses one.
+/// Warns if a copy leaves a private folder.
 pub(crate) async fn of_copy(remote: &Remote, from: &str, to: &str) -> Option<String> {
     let own = own(remote).await;
     let from = from.trim_end_matches('/');
@@ -36,10 +36,8 @@ pub(crate) async fn of_copy(remote: &Remote, from: &str, to: &str) -> Option<Str
     if own.iter().any(|folder| has(folder, to)) {
         return None;
     }
-    match own.iter().find(|folder| has(folder, from) || has(from, folder)) {
-        Some(folder) => Some(format!("{folder} is private, but {to} is not")),
-        None => of_path(remote, to, "move it there").await,
-    }
+    let folder = own.iter().find(|folder| has(folder, from) || has(from, folder))?;
+    Some(format!("{folder} is private, but {to} is not"))
 }
 
 /// Lists what stays visible when `from` moves into a private folder.
@@ -104,37 +102,6 @@ fn trash_note(path: &str) -> String {
          with: althing file empty-trash {}",
         shell_word(path)
     )
-}
-
-/// Whether `key` has irregular slashes or capital letters, and so might unintentionally fall outside a folder.
-pub(crate) fn is_odd(key: &str) -> bool {
-    key.contains('/')
-        && (!key.starts_with('/') || key.contains("//") || key.contains(char::is_uppercase))
-}
-
-/// Warns if `path` falls outside a private folder only because of its slashes or letter case, or of a guess at the
-/// caller's folder in `/home`.
-pub(crate) async fn of_path(remote: &Remote, path: &str, remedy: &str) -> Option<String> {
-    let own = own(remote).await;
-    if own.iter().any(|folder| has(folder, path)) {
-        return None;
-    }
-    let names = path.split('/').filter(|name| !name.is_empty());
-    let near_miss = own.iter().find_map(|folder| {
-        let mut rest = names.clone();
-        let mut parts = folder.split('/').filter(|part| !part.is_empty());
-        let is_meant = parts
-            .all(|part| rest.next().is_some_and(|it| it.to_lowercase() == part.to_lowercase()));
-        let meant =
-            String::from_iter([folder.as_str()].into_iter().chain(rest.flat_map(|it| ["/", it])));
-        is_meant.then(|| {
-            format!("{path} is outside the private folder {folder}; if you mean {meant}, {remedy}")
-        })
-    });
-    near_miss.or_else(|| {
-        let home = own.iter().find(|folder| has("/home/", folder) && has("/home", path))?;
-        Some(format!("{path} is outside your private folder {home}, so others can see it; if that is a mistake, {remedy}"))
-    })
 }
 
 /// Warns if `key` can read private values through the log.

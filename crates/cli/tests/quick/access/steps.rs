@@ -207,10 +207,6 @@ fn a_mistake_at_the_boundary_of_a_private_folder_is_reported() {
     for (line, note) in [
         ("as ann file mv /photos /home/ann", "deleted there stay open"),
         ("as ann file cp /home/ann/a /photos/b", "/photos/b is not"),
-        ("as ann kv put home/ann/diary dear", "if you mean /home/ann/diary"),
-        ("as ann kv put /home/Ann/diary dear", "if you mean /home/ann/diary"),
-        ("as ann file put ann /home/Ann/b", "if you mean /home/ann/b"),
-        ("as ann file put ann /home//ann/c", "if you mean /home/ann/c"),
         ("token new tv --role auditor", "private folders too"),
     ] {
         let ran = home.run(line);
@@ -218,6 +214,16 @@ fn a_mistake_at_the_boundary_of_a_private_folder_is_reported() {
             ran.code == 0 && format!("{}{}", ran.out, ran.err).contains(note),
             "{line}: {ran:?}"
         );
+    }
+    home.does("key new own; grant own sys/*; private add /home/own own");
+    for (line, folder) in [
+        ("as ann kv put home/ann/diary dear", "ann"),
+        ("as ann file put ann /home/Ann/b", "ann"),
+        ("as ann file cp /photos/b /home/b", "ann"),
+        ("as ann file mv /photos/b /home/anna/", "ann"),
+        ("--key own kv put /home/Own/diary dear", "own"),
+    ] {
+        home.refuses(line, &format!("is not in your private folder /home/{folder}"));
     }
     home.refuses("as ann file mv /home/ann /home/anna", "nothing was moved");
     home.does(

@@ -224,9 +224,9 @@ fn a_destroyed_file_leaves_no_attached_keys() {
         home.file(&format!("/photos/a/{name}"), name);
         home.does(&format!("sidecar put /photos/a/{name} text secret"));
     }
-    home.move_by_s3(&ann, "/photos/a/moved", "/home/moved");
+    home.move_by_s3(&ann, "/photos/a/moved", "/shared/moved");
     home.does("kv del /photos/a/deleted");
-    for path in ["/photos/a/removed", "/home/moved", "/photos/a/deleted"] {
+    for path in ["/photos/a/removed", "/shared/moved", "/photos/a/deleted"] {
         home.does(&format!("file rm {path} --for-good"));
     }
     assert_eq!(keys(&home, "/photos/a/"), 0);

@@ -1,9 +1,19 @@
-//! Token lifetimes. They are only queried outside apply, so they never affect outcomes.
+//! The names and lifetimes of tokens. They are only queried outside apply, so they never affect outcomes.
 
 use super::GrantTable;
-use althing_protocol::{PublicKey, TokenRole};
+use althing_protocol::{PublicKey, TOKEN_ROLE, TokenRole};
 
 impl GrantTable {
+    /// The name of the token of `key`, if every node accepts it. For a person, that is the id.
+    pub fn token_name(&self, key: &PublicKey) -> Option<&str> {
+        self.roles(key).find_map(name_in)
+    }
+
+    /// The names and keys of all tokens that every node accepts, by name.
+    pub fn tokens(&self) -> impl Iterator<Item = (&str, PublicKey)> {
+        self.with_role(TOKEN_ROLE).into_iter().filter_map(|(role, key)| Some((name_in(role)?, key)))
+    }
+
     /// Whether `key` itself has a role or a grant, and has not [expired](Self::ends_us). Grants to everybody do not
     /// count.
     pub fn names(&self, key: &PublicKey, now_us: u64) -> bool {
@@ -30,5 +40,12 @@ impl GrantTable {
             let ends = self.by_key.get(key)?.iter().map(|held| held.grant.expires_us);
             ends.max_by_key(|ends| if *ends == 0 { u64::MAX } else { *ends })
         })
+    }
+}
+
+fn name_in(role: &str) -> Option<&str> {
+    match TokenRole::parse(role)? {
+        TokenRole::Name(name) => Some(name),
+        TokenRole::End(_) => None,
     }
 }

@@ -3,7 +3,7 @@
 use crate::{GrantTable, Realm};
 use althing_machine::Subject;
 use althing_operations::Context;
-use althing_protocol::{RequiredGrant, Result, SYS, v1::Grant};
+use althing_protocol::{RequiredGrant, Result, SYS, capsules::is_reserved, v1::Grant};
 use std::sync::Arc;
 
 /// An exclusive grant for one of these methods makes a folder private.
@@ -53,6 +53,16 @@ impl Privacy {
     /// The exclusive grants that have not expired.
     pub fn exclusive_grants(&self) -> impl Iterator<Item = &Grant> {
         self.table.exclusive_grants(self.now_us)
+    }
+
+    /// The private folders of files, without their final slashes. A folder may appear more than once.
+    pub fn folders(&self) -> impl Iterator<Item = &str> {
+        let closing =
+            self.exclusive_grants().filter(|it| READS.iter().any(|read| it.is_for(SYS, read)));
+        let paths = closing.filter_map(|grant| str::from_utf8(&grant.prefix).ok());
+        paths
+            .map(|path| path.trim_end_matches('/'))
+            .filter(|path| path.starts_with('/') && !is_reserved(path))
     }
 
     /// Whether `to` is private, and either `from` is not, or it has a reader that `to` lacks.

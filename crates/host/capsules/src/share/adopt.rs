@@ -11,7 +11,7 @@ use super::{
     record::{Edit, LinkRecord},
 };
 use crate::Capsules;
-use althing_protocol::{PublicKey, Result, SYS, TokenRole, grant::PRESENT, v1::Grant};
+use althing_protocol::{PublicKey, Result, SYS, grant::PRESENT, v1::Grant};
 use althing_realm::{Freshness, GrantTable, kv};
 use std::sync::Arc;
 
@@ -24,16 +24,9 @@ pub(super) struct GuestGrant<'a> {
     pub(super) grant: &'a Grant,
 }
 
-pub(super) fn token_name<'a>(table: &'a GrantTable, key: &PublicKey) -> Option<&'a str> {
-    table.roles(key).find_map(|role| match TokenRole::parse(role)? {
-        TokenRole::Name(name) => Some(name),
-        TokenRole::End(_) => None,
-    })
-}
-
 /// Returns the grants by which the token `key` shares files: those that only read, and have a link's options.
 pub(super) fn guest_grants<'a>(table: &'a GrantTable, key: &PublicKey) -> Vec<GuestGrant<'a>> {
-    if token_name(table, key).is_none() {
+    if table.token_name(key).is_none() {
         return Vec::new();
     }
     // A stored grant for `--only` with `--positions` may have no option, and is then recognised by this one.

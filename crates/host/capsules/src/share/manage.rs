@@ -2,7 +2,6 @@
 
 use super::{
     Link, Positions, SHARE,
-    adopt::token_name,
     item::Item,
     links::{State, common_folder},
     mounted::unless_broken,
@@ -279,9 +278,9 @@ impl State<'_> {
             has_ended: shown.is_empty(),
             positions: shown.iter().any(|it| Positions::of(&it.grant) == Positions::Shown),
             ends_us: ends_us.filter(|us| *us > 0),
-            creator: creator.and_then(|key| token_name(&self.grants, &key)).map(str::to_owned),
+            creator: creator.and_then(|key| self.grants.token_name(&key)).map(str::to_owned),
             creator_key: terms.filter(|_| may_revoke).map(|terms| terms.creator.clone()),
-            token: token_name(&self.grants, key).filter(|_| may_revoke).map(str::to_owned),
+            token: self.grants.token_name(key).filter(|_| may_revoke).map(str::to_owned),
             may_revoke,
         }))
     }

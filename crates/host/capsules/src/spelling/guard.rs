@@ -3,6 +3,7 @@
 use super::{
     is_resolvable,
     names::{Keys, Names, respell},
+    near_miss::NearMiss,
     non_ascii_path, used,
 };
 use crate::{
@@ -28,8 +29,23 @@ pub(crate) fn check_file(records: &Records, view: &View, path: &str) -> Result<(
     check_is_resolved(records, view, path)
 }
 
-/// Whether [`check_keys`] can fail. If not, a signed envelope need not be decoded for it.
+/// Checks that `path` is no near miss of a private folder of `writer`. Blocks.
+pub(crate) fn check_is_meant(
+    realm: &Realm,
+    view: &View,
+    writer: &PublicKey,
+    path: &str,
+) -> Result<()> {
+    NearMiss::of(realm, &realm.privacy()?, writer, path)
+        .map_or(Ok(()), |miss| miss.check(realm, view))
+}
+
+/// Whether any key can be rejected. If not, a signed envelope need not be decoded for that.
 pub fn may_reject_keys(privacy: &Privacy) -> bool {
+    reserves_other_scripts(privacy) || privacy.folders().next().is_some()
+}
+
+fn reserves_other_scripts(privacy: &Privacy) -> bool {
     privacy.exclusive_grants().any(|grant| non_ascii_path(grant).is_some())
 }
 
@@ -39,46 +55,76 @@ pub fn may_reject_keys(privacy: &Privacy) -> bool {
 /// `denied` for a key in another spelling of a reserved folder.
 pub fn check_keys(realm: &Realm, instructions: &[v1::Instruction]) -> Result<()> {
     let privacy = realm.privacy()?;
-    if !may_reject_keys(&privacy) {
+    if !reserves_other_scripts(&privacy) {
         return Ok(());
     }
-    for instruction in instructions.iter().filter(|it| it.program_id == SYS) {
-        // The realm rejects a malformed instruction itself.
-        let needs = realm.needs_of(slice::from_ref(instruction)).unwrap_or_default();
-        for need in needs.iter().filter(|it| it.method == "put" && !it.path.is_ascii()) {
-            let key = String::from_utf8_lossy(&need.path);
-            // The sidecars of a file that is already there reveal nothing new.
-            if !path::is_reserved(&key) {
-                check_reservations(&privacy, &key)?;
-            }
-        }
+    // The sidecars of a file that is already there reveal nothing new.
+    let mut keys =
+        written(realm, instructions).filter(|it| !it.is_ascii() && !path::is_reserved(it));
+    keys.try_for_each(|key| check_reservations(&privacy, &key))
+}
+
+/// Whether [`Capsules::check_spelling`] must read the state to judge the keys that `author` writes.
+pub fn may_miss_private_folder(
+    realm: &Realm,
+    author: &PublicKey,
+    instructions: &[v1::Instruction],
+) -> Result<bool> {
+    Ok(!near_misses(realm, author, instructions)?.is_empty())
+}
+
+fn near_misses(
+    realm: &Realm,
+    author: &PublicKey,
+    instructions: &[v1::Instruction],
+) -> Result<Vec<NearMiss>> {
+    let privacy = realm.privacy()?;
+    if privacy.folders().next().is_none() {
+        return Ok(Vec::new());
     }
-    Ok(())
+    Ok(written(realm, instructions)
+        .filter_map(|key| NearMiss::of(realm, &privacy, author, &key))
+        .collect())
+}
+
+/// The keys that `instructions` put.
+fn written(realm: &Realm, instructions: &[v1::Instruction]) -> impl Iterator<Item = String> {
+    let of_sys = instructions.iter().filter(|it| it.program_id == SYS);
+    // The realm rejects a malformed instruction itself.
+    let needs = of_sys.flat_map(|it| realm.needs_of(slice::from_ref(it)).unwrap_or_default());
+    needs
+        .filter(|need| need.method == "put")
+        .map(|need| String::from_utf8_lossy(&need.path).into_owned())
 }
 
 impl Capsules {
     /// Checks the keys that `instructions` write, and the paths that they reserve.
     ///
     /// # Errors
-    /// As [`check_keys`]; `conflict` for an exclusive grant that would miss its folder.
+    /// As [`check_keys`]; `denied` for a key that narrowly misses a private folder of `author`; `conflict` for an exclusive
+    /// grant that would miss its folder.
     pub async fn check_spelling(
         self: &Arc<Self>,
         author: &PublicKey,
         instructions: &[v1::Instruction],
     ) -> Result<()> {
         check_keys(&self.realm, instructions)?;
+        let misses = near_misses(&self.realm, author, instructions)?;
         let grants = instructions.iter().filter(|it| it.program_id == SYS && it.method == "grant");
         let grants = grants.filter_map(|it| decode::<v1::Grant>("grant", &it.args).ok());
         let exclusive = grants.filter(|grant| grant.exclusive);
         let paths =
             Vec::from_iter(exclusive.filter_map(|it| Some(non_ascii_path(&it)?.to_owned())));
-        if paths.is_empty() || self.realm.observes() {
+        if (misses.is_empty() && paths.is_empty()) || self.realm.observes() {
             return Ok(());
         }
         let author = *author;
         let checked = self.inspect(Freshness::Linearizable, move |this, view| {
-            this.realm.allow(&author, &need("grant", ""))?;
-            paths.iter().try_for_each(|path| check_is_resolved(&this.records, view, path))
+            misses.iter().try_for_each(|miss| miss.check(&this.realm, view))?;
+            paths.iter().try_for_each(|path| {
+                this.realm.allow(&author, &need("grant", ""))?;
+                check_is_resolved(&this.records, view, path)
+            })
         });
         checked.await
     }

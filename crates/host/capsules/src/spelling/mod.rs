@@ -7,10 +7,11 @@
 mod guard;
 mod memory;
 mod names;
+mod near_miss;
 mod twins;
 
-pub(crate) use guard::check_file;
-pub use guard::{check_keys, may_reject_keys};
+pub(crate) use guard::{check_file, check_is_meant};
+pub use guard::{check_keys, may_miss_private_folder, may_reject_keys};
 pub use memory::{Deletion, SPELLINGS_MAX, Spellings};
 pub use twins::Twin;
 pub(crate) use twins::{Candidates, PROBLEM, problems};

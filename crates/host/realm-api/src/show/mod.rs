@@ -21,7 +21,7 @@ pub(crate) use upkeep::{is_upkeep, is_upkeep_instruction};
 use crate::errors::internal;
 use althing_context::titles::TitleKind;
 use althing_operations::text;
-use althing_protocol::{ACTOR, Batch, Error, Kind, Result, SYS, TokenRole, decode, v1};
+use althing_protocol::{ACTOR, Batch, Error, Kind, Result, SYS, decode, v1};
 use althing_realm::{LogEntry, Realm};
 use data_encoding::HEXLOWER;
 use prost::Message;
@@ -168,10 +168,7 @@ fn show_with(item: &LogEntry, name_of: summary::NameOf<'_>) -> Result<ShownEntry
 fn name_of(realm: &Realm, key: &str) -> Option<String> {
     TitleKind::Person.get(&realm.local_view(), key).ok().flatten().or_else(|| {
         let (grants, _) = realm.grants().ok()?;
-        grants.roles(&key.parse().ok()?).find_map(|role| match TokenRole::parse(role)? {
-            TokenRole::Name(id) => Some(id.to_owned()),
-            TokenRole::End(_) => None,
-        })
+        grants.token_name(&key.parse().ok()?).map(str::to_owned)
     })
 }
 

@@ -117,7 +117,11 @@ pub(crate) const WEBDAV_CLIENTS: Tool = Tool {
     name: "WebDAV clients",
     provide: || {
         let programs = ["cadaver", "litmus", "rclone"];
-        debian::provide_programs(&programs, &programs)
+        debian::provide_programs(&programs, &programs)?;
+        let mounts =
+            ["davfs2", "dbus-daemon", "dbus-session-bus-common", "gvfs-backends", "libglib2.0-bin"];
+        let advice = format!("the drive's tests need `apt-get install {}`", mounts.join(" "));
+        debian::provide(&mounts, &advice)
     },
 };
 

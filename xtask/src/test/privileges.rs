@@ -15,7 +15,7 @@ struct Need {
     tests: &'static [&'static str],
 }
 
-const NEEDS: [Need; 5] = [
+const NEEDS: [Need; 6] = [
     Need {
         probe: r#"at=$(mktemp -d); mount -t tmpfs none "$at" && umount "$at"; was=$?; rmdir "$at"; exit $was"#,
         reason: "a small disk needs root",
@@ -98,6 +98,12 @@ const NEEDS: [Need; 5] = [
             "care::memory::low_memory_voter_reads_sensors_and_compiles_python_without_dropping_out",
             "greedy::a_small_node_serves_a_writer_among_large_deep_slow_and_stalled_requests",
         ],
+    },
+    Need {
+        probe: "test -w /dev/fuse && unshare --mount true",
+        reason: "a mounted drive needs root and /dev/fuse",
+        is_of_machine: true,
+        tests: &["webdav::mounts::davfs2_copies_a_folder_of_many_files"],
     },
     Need {
         probe: "modprobe --first-time gpio-sim && modprobe -r gpio-sim",

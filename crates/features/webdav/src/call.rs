@@ -21,9 +21,12 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    pub(crate) async fn new(head: Head, files: Files) -> Result<Self> {
+    pub(crate) async fn new(mut head: Head, files: Files) -> Result<Self> {
         let place = files.locate(&head.path).await?;
-        Ok(Self { locks: Locks::new(files.local.clone()), head, files, place })
+        if let Some(entry) = &place.entry {
+            head.judge_dates(entry);
+        }
+        Ok(Self { locks: files.locks(), head, files, place })
     }
 
     /// The file or folder at the request's URL, which must exist.
@@ -71,7 +74,10 @@ impl Call {
         let reason = match status {
             _ if status.is_success() => return Ok(()),
             StatusCode::LOCKED => "another program holds a lock; close the file there, or wait",
-            StatusCode::PRECONDITION_FAILED => "the request's condition is false; load it again",
+            StatusCode::PRECONDITION_FAILED => {
+                "the request's condition is false, or its date does not identify a version; load it again, and send \
+                 its ETag"
+            }
             StatusCode::CONFLICT => "you hold no such lock; it may have expired",
             _ => "the request is not valid WebDAV; check its headers and its body",
         };

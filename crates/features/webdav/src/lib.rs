@@ -10,9 +10,11 @@
 //!
 //! Out of scope: sockets, TLS and the checks of `Host` and `Origin`.
 
+mod agent;
 pub mod api;
 mod call;
 mod camera;
+mod checksums;
 mod cleanups;
 mod drive;
 mod edits;
@@ -30,6 +32,7 @@ mod snapshot;
 #[cfg(test)]
 mod tests;
 
+pub use agent::Agent;
 pub use methods::{metric_name, probe};
 pub use passwords::{Guesses, Login, Password, PasswordId, Passwords, Signers};
 pub use reply::refuse;

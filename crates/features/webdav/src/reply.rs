@@ -1,5 +1,6 @@
 //! Responses, and errors with the statuses that WebDAV clients act on.
 
+use crate::Agent;
 use althing_protocol::{Cause, Error, Kind, Result};
 use axum::{
     body::Body,
@@ -37,14 +38,18 @@ impl From<Error> for Refusal {
     }
 }
 
-/// The WebDAV response for an error.
-pub fn refuse(error: Error) -> Response {
+/// The WebDAV response to `agent` for an error.
+pub fn refuse(error: Error, agent: Agent) -> Response {
     let status = match error.kind {
         _ if error.is(Cause::DiskFull) => StatusCode::INSUFFICIENT_STORAGE,
         Kind::Invalid => StatusCode::BAD_REQUEST,
         Kind::NotFound => StatusCode::NOT_FOUND,
-        Kind::Denied => StatusCode::FORBIDDEN,
-        Kind::Conflict => StatusCode::CONFLICT,
+        // In WebDAV, 409 says that a folder is missing.
+        Kind::Denied | Kind::Conflict => StatusCode::FORBIDDEN,
+        // A Mac retries nothing, and would take the file for deleted. This status makes it say that the file is busy.
+        Kind::Exhausted | Kind::Unavailable | Kind::Internal if agent == Agent::Mac => {
+            StatusCode::LOCKED
+        }
         Kind::Exhausted => StatusCode::TOO_MANY_REQUESTS,
         // Clients would retry a 500, although the transform fails again.
         Kind::GuestFailed | Kind::ContractViolation => StatusCode::UNPROCESSABLE_ENTITY,

@@ -13,6 +13,7 @@
 //! only if this member has [evidence of an edit](crate::edits). All paths must be in their stored spelling.
 
 use crate::{
+    checksums::Checksums,
     drive::Drive,
     edits::{Editor, Replacement},
     moves,
@@ -28,6 +29,7 @@ use althing_protocol::Result;
 use althing_realm::Freshness;
 use futures::FutureExt;
 use http::{HeaderMap, header};
+use serde_json::json;
 
 pub(crate) fn is_from_office(headers: &HeaderMap) -> bool {
     let agent = headers.get(header::USER_AGENT).and_then(|it| it.to_str().ok()).unwrap_or_default();
@@ -52,6 +54,7 @@ pub(crate) struct Put<'a> {
     /// The first bytes of the body.
     pub(crate) beginning: &'a [u8],
     pub(crate) attributes: Attributes,
+    pub(crate) checksums: Option<Checksums>,
     /// The revision that the path must have, where 0 means that it is vacant.
     pub(crate) revision: Option<u64>,
     pub(crate) evidence: Option<Evidence>,
@@ -60,8 +63,11 @@ pub(crate) struct Put<'a> {
 /// Commits a put, and returns its log index, unless a camera folder has this file already.
 pub(crate) async fn put(drive: &Drive, put: Put<'_>, editor: &Editor<'_>) -> Result<Option<u64>> {
     let Drive { capsules, context, .. } = drive;
-    let Put { path, received, beginning, attributes, mut revision, mut evidence } = put;
+    let Put { path, received, beginning, attributes, checksums, mut revision, mut evidence } = put;
     let mut change = capsules.seal(context, received, attributes).await?.noting_litter(received)?;
+    if let Some(checksums) = checksums {
+        (change, _) = change.annotate(json!(checksums))?;
+    }
     if revision.unwrap_or(0) == 0
         && let Some(index) = bring_back(drive, path, Successor::Put).await?
     {

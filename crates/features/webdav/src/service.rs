@@ -1,7 +1,7 @@
 //! The entry point for WebDAV requests.
 
 use crate::{
-    Login,
+    Agent, Login,
     call::Call,
     camera::Phone,
     drive::Drive,
@@ -62,7 +62,8 @@ impl Service {
         request: Admitted,
     ) -> BoxFuture<'static, Result<Response>> {
         let Self { capsules, tree, activity } = self.clone();
-        let device = Device { name: login.device.clone(), activity };
+        let agent = Agent::of(&request.head.headers);
+        let device = Device { name: login.device.clone(), agent, activity };
         let drive = Drive { capsules, tree, context: login.confine(context) };
         Box::pin(async move {
             let phone = match &login.camera {

@@ -18,7 +18,7 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
-    time::SystemTime,
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 #[derive(Clone, Default)]
@@ -115,7 +115,8 @@ impl DavMetaData for Entry {
     }
 
     fn modified(&self) -> FsResult<SystemTime> {
-        Ok(self.modified)
+        // The library panics on a date before 1970.
+        Ok(UNIX_EPOCH + Duration::from_secs(self.modified.as_second().try_into().unwrap_or(0)))
     }
 
     fn is_dir(&self) -> bool {

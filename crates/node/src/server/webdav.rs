@@ -6,7 +6,7 @@ use crate::host::Host;
 use crate::reach::ConnectionInfo;
 use althing_operations::GrantCheck;
 use althing_protocol::{Error, Kind, Result};
-use althing_webdav::{Admitted, ROOT, metric_name, refuse, split_url};
+use althing_webdav::{Admitted, Agent, ROOT, metric_name, refuse, split_url};
 use axum::Extension;
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header, request::Parts};
@@ -46,7 +46,9 @@ pub(super) async fn serve(
     // A guesser could make up the address that a proxy reports, so its visitors count as one source.
     let source = peer.ip().to_canonical();
     let awaits_continue = request.headers().contains_key(header::EXPECT);
-    let mut response = answer(host, way, source, request).await.unwrap_or_else(refuse);
+    let agent = Agent::of(request.headers());
+    let answered = answer(host, way, source, request).await;
+    let mut response = answered.unwrap_or_else(|error| refuse(error, agent));
     // Without a `100 Continue`, the two sides may disagree about where the next request begins.
     if awaits_continue && !response.status().is_success() {
         response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
@@ -67,7 +69,8 @@ async fn answer(
     let login = match host.features.passwords.authenticate(&head.headers, source).boxed().await {
         Err(error) if error.kind == Kind::Denied => {
             let challenge = [(header::WWW_AUTHENTICATE, CHALLENGE)];
-            return Ok((StatusCode::UNAUTHORIZED, challenge, refuse(error)).into_response());
+            let refusal = refuse(error, Agent::of(&head.headers));
+            return Ok((StatusCode::UNAUTHORIZED, challenge, refusal).into_response());
         }
         login => login?,
     };

@@ -26,7 +26,7 @@ const FILES: [(&str, usize); 10] = [
 
 /// A node, and Ann's password for the programs on her laptop.
 pub(super) struct Laptop {
-    house: House,
+    pub(super) house: House,
     pub(super) url: String,
     pub(super) password: String,
 }
@@ -142,6 +142,26 @@ fn rclone_brings_back_names_contents_empty_folders_and_times() {
     laptop.rclone("purge :webdav:moved");
     let left = laptop.rclone("lsf :webdav:").out;
     assert!(!left.contains("tree") && !left.contains("moved"), "{left}");
+}
+
+#[test]
+fn rclone_finds_an_edit_by_its_checksum_and_keeps_a_time_before_1970() {
+    let laptop = Laptop::new();
+    let scanned = UNIX_EPOCH - Duration::from_hours(57_744);
+    let write = |text| {
+        laptop.house.user.write("tree/pin", text);
+        File::open(laptop.house.user.path("tree/pin")).unwrap().set_modified(scanned).unwrap();
+    };
+    write("1111");
+    laptop.rclone("copy tree :webdav:tree");
+    let again = laptop.rclone("copy tree :webdav:tree -v").err;
+    assert!(again.contains("nothing to transfer"), "{again}");
+
+    write("2222");
+    let check = Ran::from(laptop.rclone_command("check tree :webdav:tree").output().unwrap());
+    assert!(check.code != 0 && check.err.contains("1 differences found"), "{check:?}");
+    laptop.rclone("sync --checksum tree :webdav:tree");
+    assert_eq!(laptop.house.says("file get /tree/pin"), "2222");
 }
 
 #[test]

@@ -52,17 +52,6 @@ fn locks_do_not_cross_the_border_of_a_private_folder() {
     ann.does("PUT /home/notes", &[], "free again");
 }
 
-#[test]
-fn one_person_cannot_take_all_locks() {
-    let house = House::new();
-    house.put("/docs/a", "a");
-    let [ann, ben] = ["ann", "ben"].map(|person| Device::of(&house.user, person));
-    let shared = EXCLUSIVE.replace("exclusive", "shared");
-    let granted = (0..300).take_while(|_| ann.send("LOCK /docs/a", &[], &shared).status == 200);
-    assert_eq!(granted.count(), 256);
-    ben.does("LOCK /docs/a", &[], &shared);
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn members_grant_one_lock_and_share_the_steps_of_a_save() {
     let mut cluster = Cluster::of(2).await;

@@ -6,6 +6,7 @@ mod clients;
 mod device;
 mod litmus;
 mod locks;
+mod mounts;
 mod passwords;
 mod requests;
 mod saves;

@@ -52,12 +52,13 @@ pub(crate) enum Replacement<'a> {
 pub(crate) struct Editor<'a> {
     edits: &'a Edits,
     drive: &'a Drive,
+    locks: Locks,
     device: Vec<u8>,
 }
 
 impl<'a> Editor<'a> {
-    pub(crate) fn new(edits: &'a Edits, drive: &'a Drive, device: Vec<u8>) -> Self {
-        Self { edits, drive, device }
+    pub(crate) fn new(edits: &'a Edits, drive: &'a Drive, locks: Locks, device: Vec<u8>) -> Self {
+        Self { edits, drive, locks, device }
     }
 
     fn subject(&self, path: &str) -> Subject {
@@ -158,7 +159,7 @@ impl<'a> Editor<'a> {
             }
         }
         let Some(lock) = self.edits.locks.get(self.subject(path)) else { return false };
-        lock.covers(read.at) && Locks::new(self.drive.clone()).is_live(&lock.token).await
+        lock.covers(read.at) && self.locks.is_live(&lock.token).await
     }
 
     /// When the device created `lock_file`, if `read` belongs to it.

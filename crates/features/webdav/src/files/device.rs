@@ -2,9 +2,11 @@
 
 use super::{Entry, Files};
 use crate::{
+    Agent,
     cleanups::Cleanups,
     edits::{Editor, Edits},
     limits::RECENT_NOTES_MAX,
+    locks::{Decoded, Locks},
     request::Head,
 };
 use althing_capsules::{
@@ -27,6 +29,7 @@ const READ_BACK_MAX: Duration = Duration::from_secs(60);
 pub(crate) struct Activity {
     pub(crate) cleanups: Cleanups,
     edits: Edits,
+    locks: Arc<Decoded>,
     /// Each phone's last upload.
     uploads: Recent<Upload, RECENT_NOTES_MAX>,
 }
@@ -41,12 +44,20 @@ struct Upload {
 #[derive(Clone)]
 pub(crate) struct Device {
     pub(crate) name: String,
+    pub(crate) agent: Agent,
     pub(crate) activity: Arc<Activity>,
 }
 
 impl Files {
     pub(crate) fn editor(&self) -> Editor<'_> {
-        Editor::new(&self.device.activity.edits, &self.local, self.device_id())
+        Editor::new(&self.device.activity.edits, &self.local, self.locks(), self.device_id())
+    }
+
+    /// The locks as they are now.
+    pub(crate) fn locks(&self) -> Locks {
+        let Device { name, agent, activity } = &self.device;
+        let mac = (*agent == Agent::Mac).then(|| name.clone());
+        Locks::new(self.local.clone(), Arc::clone(&activity.locks), mac)
     }
 
     fn device_id(&self) -> Vec<u8> {
@@ -96,7 +107,7 @@ impl Files {
         let verdict = if entry.is_folder() {
             self.spellings().judge_folder_delete(&entry.path, &format!("{sent}/")).await?
         } else {
-            self.device.activity.cleanups.check(head)?;
+            self.device.activity.cleanups.check(head, entry.size)?;
             self.spellings().judge_delete(&entry.path, sent).await?
         };
         match verdict {

@@ -1,22 +1,23 @@
 //! What a client learns about a file or a folder.
 
-use crate::{drive::Drive, reply::except};
-use althing_capsules::FileTime;
-use althing_capsules::{Capsule, Found};
+use crate::{checksums::Checksums, drive::Drive, reply::except};
+use althing_capsules::{Capsule, FileTime, Found};
 use althing_protocol::{Error, Kind, Result};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use jiff::{Timestamp, fmt::rfc2822::DateTimePrinter};
 use tokio::time::{Instant, timeout_at};
-
-/// The end of the year 9999. Formatting a later date panics.
-const SECONDS_MAX: u64 = 253_402_300_799;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     /// In its stored spelling, except that listings use the device's. A folder's path ends with a slash.
     pub(crate) path: String,
     pub(crate) size: u64,
-    pub(crate) modified: SystemTime,
+    /// In whole seconds.
+    pub(crate) modified: Timestamp,
+    /// Whether the node took `modified` from its clock when it stored this version.
+    pub(super) is_dated_by_node: bool,
     pub(crate) etag: Option<String>,
+    /// Like `SHA1:HEX MD5:HEX`.
+    pub(crate) checksums: Option<String>,
     pub(crate) content_type: String,
     pub(crate) revision: u64,
 }
@@ -27,8 +28,10 @@ impl Entry {
             path: format!("{bare}/"),
             size: 0,
             // Folders have no time, and a fixed one would tell clients that their cached listing is current.
-            modified: SystemTime::now(),
+            modified: time_at(Timestamp::now().as_second()),
+            is_dated_by_node: false,
             etag: None,
+            checksums: None,
             content_type: String::new(),
             revision: 0,
         }
@@ -37,13 +40,14 @@ impl Entry {
     /// Describes the original of a file, or a phone's receipt.
     pub(crate) fn original(capsule: Capsule) -> Self {
         let sent = FileTime::of(&capsule.metadata);
-        // An HTTP date cannot be before 1970.
-        let seconds = sent.map_or(capsule.modified_us / 1_000_000, |it| it.seconds().max(0) as u64);
+        let stored = (capsule.modified_us / 1_000_000).cast_signed();
         Self {
             path: capsule.path,
             size: capsule.size,
-            modified: UNIX_EPOCH + Duration::from_secs(seconds.min(SECONDS_MAX)),
+            modified: time_at(sent.map_or(stored, FileTime::seconds)),
+            is_dated_by_node: sent.is_none(),
             etag: capsule.hash,
+            checksums: None,
             content_type: capsule.content_type,
             revision: capsule.revision,
         }
@@ -65,10 +69,28 @@ impl Entry {
             size = except(&[Kind::GuestFailed], measured)?.map(|measure| measure.size);
         }
         let size = size.unwrap_or(capsule.size);
-        Ok(Self { size, etag: Some(found.version()), ..Self::original(capsule) })
+        let version = found.version();
+        let checksums = Checksums::listed(&capsule, &version);
+        Ok(Self { size, etag: Some(version), checksums, ..Self::original(capsule) })
     }
 
     pub(crate) fn is_folder(&self) -> bool {
         self.path.ends_with('/')
     }
+
+    /// The time as HTTP writes it.
+    pub(crate) fn http_date(&self) -> String {
+        // That fails only before the year 0, and no file time is so early.
+        DateTimePrinter::new().timestamp_to_rfc9110_string(&self.modified).unwrap_or_default()
+    }
+
+    /// Whether a client that knows `date` has seen this version. A client may give many versions one time, in any order.
+    pub(crate) fn is_named_by(&self, date: &[u8]) -> bool {
+        self.is_dated_by_node && self.http_date().as_bytes() == date
+    }
+}
+
+fn time_at(seconds: i64) -> Timestamp {
+    let last = Timestamp::MAX.as_second();
+    Timestamp::from_second(seconds.min(last)).unwrap_or_default()
 }

@@ -18,13 +18,14 @@ use crate::{
     camera::Phone,
     drive::Drive,
     limits::MEASURE_WAIT_MAX,
-    reply::except,
+    reply::{Answer, Refusal, except},
     request::{UrlPath, parent_of},
 };
 use althing_capsules::{FolderPath, Found, Selection, camera::Seen, need, path::is_reserved};
 use althing_operations::{Context, Freshness};
 use althing_protocol::{Error, Kind, Result};
 use futures::FutureExt;
+use http::StatusCode;
 use tokio::time::Instant;
 
 /// What the caller may not read looks like what does not exist.
@@ -139,13 +140,14 @@ impl Files {
     }
 
     /// WebDAV creates no folders on the way. A phone may, since tidying can remove the folder that it uploads to.
-    pub(crate) async fn check_parent(&self, place: &Place) -> Result<()> {
+    pub(crate) async fn check_parent(&self, place: &Place) -> Answer<()> {
         let parent = parent_of(&place.path);
         let is_exempt = self.phone.is_some() || !self.may("list", parent);
         if is_exempt || place.entry.is_some() || self.has_folder(parent).await? {
             return Ok(());
         }
-        Err(Error::conflict(format!("folder {parent} does not exist; create it first")))
+        let message = format!("folder {parent} does not exist; create it first");
+        Err(Refusal::new(StatusCode::CONFLICT, message))
     }
 
     fn may(&self, method: &str, path: &str) -> bool {

@@ -18,6 +18,9 @@ pub(super) struct Lock {
     pub(super) token: String,
     /// The key of the caller that took it.
     pub(super) holder: String,
+    /// The name of the device, if a Mac took it. All programs of a Mac share one lock on a file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) mac: Option<String>,
     pub(super) scope: Scope,
     /// The path of its URL.
     pub(super) href: String,

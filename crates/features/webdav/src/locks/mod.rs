@@ -7,6 +7,8 @@ mod lock;
 mod system;
 mod table;
 
+pub(crate) use table::Decoded;
+
 use crate::drive::Drive;
 use althing_capsules::{FilePath, need, path::check_is_free};
 use althing_protocol::{Error, PublicKey, Result};
@@ -19,9 +21,9 @@ use tokio::sync::OnceCell;
 use uuid::Uuid;
 
 /// Maximum locks in a realm.
-const LOCKS_MAX: usize = 1_024;
-/// Maximum locks of one holder.
-const HELD_MAX: usize = 256;
+const LOCKS_MAX: usize = 8_192;
+/// Maximum locks of one holder. davfs2 locks all files of a copy before it uploads the first.
+const HELD_MAX: usize = 4_096;
 /// A lock that is not refreshed ends after this time, so a crashed program blocks nobody for long.
 const LIFETIME_MAX: Duration = Duration::from_secs(600);
 
@@ -31,6 +33,9 @@ pub(crate) struct Locks {
     drive: Drive,
     /// The caller's key.
     caller: String,
+    /// See [`Lock::mac`].
+    mac: Option<String>,
+    decoded: Arc<Decoded>,
     /// Read once, however many files the request lists.
     table: Arc<OnceCell<Result<Table>>>,
     failure: Arc<Mutex<Option<Error>>>,
@@ -45,9 +50,9 @@ struct Wanted {
 }
 
 impl Locks {
-    pub(crate) fn new(drive: Drive) -> Self {
+    pub(crate) fn new(drive: Drive, decoded: Arc<Decoded>, mac: Option<String>) -> Self {
         let caller = drive.context.caller.key.to_string();
-        Self { drive, caller, table: Arc::default(), failure: Arc::default() }
+        Self { drive, caller, mac, decoded, table: Arc::default(), failure: Arc::default() }
     }
 
     /// The library reports every failure as a conflict with a lock. This returns the real reason, if it was another.
@@ -62,11 +67,11 @@ impl Locks {
 
     /// Whether the lock with this `token` is known to last.
     pub(crate) async fn is_live(&self, token: &str) -> bool {
-        self.table().await.is_ok_and(|table| table.live.iter().any(|lock| lock.token == token))
+        self.table().await.is_ok_and(|table| table.live().any(|lock| lock.token == token))
     }
 
     async fn table(&self) -> Result<&Table> {
-        let read = || Table::read(&self.drive.capsules, self.drive.context.read);
+        let read = || Table::read(&self.drive.capsules, &self.decoded, self.drive.context.read);
         self.table.get_or_init(read).await.as_ref().map_err(Clone::clone)
     }
 
@@ -94,13 +99,16 @@ impl Locks {
             let overlap = lock.scope.overlap(scope);
             overlap.is_some_and(|inner| self.may_change(inner) && self.reaches(lock, inner))
         };
-        table.live.iter().filter(counts).collect()
+        // A Mac forgets its lock if one renewal fails, and could then not save until that lock ends.
+        let is_of_this_mac =
+            |lock: &&Lock| self.mac.is_some() && lock.mac == self.mac && lock.holder == self.caller;
+        table.live().filter(counts).filter(|lock| !is_of_this_mac(lock)).collect()
     }
 
     /// The caller's own lock with this `token`, if it covers `scope`.
     fn held<'t>(&self, table: &'t Table, scope: &Scope, token: &str) -> Option<&'t Lock> {
-        let mut own = table.live.iter().filter(|lock| lock.holder == self.caller);
-        own.find(|lock| lock.token == token && lock.scope.covers(scope))
+        let lock = table.live().find(|lock| lock.token == token);
+        lock.filter(|lock| lock.holder == self.caller && lock.scope.covers(scope))
     }
 
     /// Returns `None` if another lock conflicts.
@@ -110,16 +118,17 @@ impl Locks {
             check_is_free(&FilePath::parse(&scope.path)?)?;
         }
         self.drive.context.allow(&need("put", &scope.path)).await?;
-        let edit = Table::edit(&self.drive.capsules, |table| {
+        let edit = Table::edit(&self.drive.capsules, &self.decoded, |table| {
             let obstacles = self.obstacles(table, &scope);
             if !obstacles.iter().all(|lock| lock.is_shared && wanted.is_shared) {
                 return Ok(Edit::Keep);
             }
-            self.check_room(table)?;
+            check_room(table.live(), &self.caller)?;
             Ok(Edit::Write(Lock {
                 name: random_id().to_string(),
                 token: format!("opaquelocktoken:{}", random_id()),
                 holder: self.caller.clone(),
+                mac: self.mac.clone(),
                 scope: scope.clone(),
                 href: path.with_prefix().as_url_string(),
                 owner: wanted.owner.clone(),
@@ -128,16 +137,6 @@ impl Locks {
             }))
         });
         edit.await.map(written)
-    }
-
-    fn check_room(&self, table: &Table) -> Result<()> {
-        let held = table.live.iter().filter(|lock| lock.holder == self.caller).count();
-        if held >= HELD_MAX || table.live.len() >= LOCKS_MAX {
-            return Err(Error::exhausted(format!(
-                "locks: you may hold {HELD_MAX}, and the realm {LOCKS_MAX}; close some files"
-            )));
-        }
-        Ok(())
     }
 
     /// Returns `None` unless the caller holds the lock.
@@ -149,7 +148,7 @@ impl Locks {
     ) -> Result<Option<Lock>> {
         let scope = self.scope(path, false).await?;
         self.drive.context.allow(&need("put", &scope.path)).await?;
-        let edit = Table::edit(&self.drive.capsules, |table| {
+        let edit = Table::edit(&self.drive.capsules, &self.decoded, |table| {
             let Some(lock) = self.held(table, &scope, token) else { return Ok(Edit::Keep) };
             Ok(Edit::Write(Lock { ends_us: end_us(table, lifetime), ..lock.clone() }))
         });
@@ -159,7 +158,7 @@ impl Locks {
     /// Returns whether the caller held the lock.
     async fn release(&self, path: &DavPath, token: &str) -> Result<bool> {
         let scope = Scope::new(text_of(path), false);
-        let edit = Table::edit(&self.drive.capsules, |table| {
+        let edit = Table::edit(&self.drive.capsules, &self.decoded, |table| {
             let lock = self.held(table, &scope, token);
             Ok(lock.map_or(Edit::Keep, |lock| Edit::Delete(vec![lock.clone()])))
         });
@@ -169,10 +168,11 @@ impl Locks {
     /// Ends the locks on what this request has deleted or moved away. Those taken since it began remain.
     async fn release_below(&self, path: &DavPath) -> Result<()> {
         let scope = Scope::new(text_of(path), true);
-        let mut gone = self.table().await?.live.clone();
-        gone.retain(|lock| scope.covers(&lock.scope) && self.may_change(&lock.scope));
+        let is_gone = |lock: &&Lock| scope.covers(&lock.scope) && self.may_change(&lock.scope);
+        let gone = Vec::from_iter(self.table().await?.live().filter(is_gone).cloned());
         for locks in gone.chunks(DELETED_MAX) {
-            Table::edit(&self.drive.capsules, |_| Ok(Edit::Delete(locks.to_vec()))).await?;
+            Table::edit(&self.drive.capsules, &self.decoded, |_| Ok(Edit::Delete(locks.to_vec())))
+                .await?;
         }
         Ok(())
     }
@@ -180,7 +180,7 @@ impl Locks {
     /// Whether `tokens` open every lock in the way. Among shared locks on a resource, one is enough.
     async fn admits(&self, path: &DavPath, is_deep: bool, tokens: &[String]) -> Result<bool> {
         let table = self.table().await?;
-        if table.live.is_empty() {
+        if table.live().next().is_none() {
             return Ok(true);
         }
         let scope = self.scope(path, is_deep).await?;
@@ -201,6 +201,16 @@ impl Locks {
     }
 }
 
+fn check_room<'a>(live: impl Iterator<Item = &'a Lock> + Clone, holder: &str) -> Result<()> {
+    let held = live.clone().filter(|lock| lock.holder == holder).count();
+    if held >= HELD_MAX || live.count() >= LOCKS_MAX {
+        return Err(Error::exhausted(format!(
+            "locks: you may hold {HELD_MAX}, and the realm {LOCKS_MAX}; close some files"
+        )));
+    }
+    Ok(())
+}
+
 fn text_of(path: &DavPath) -> String {
     String::from_utf8_lossy(path.as_bytes()).into_owned()
 }
@@ -217,5 +227,29 @@ fn written(edit: Edit) -> Option<Lock> {
     match edit {
         Edit::Write(lock) => Some(lock),
         Edit::Keep | Edit::Delete(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::iter::repeat_n;
+
+    #[test]
+    fn one_person_cannot_take_all_locks() {
+        let lock = Lock {
+            name: String::new(),
+            token: String::new(),
+            holder: "ann".into(),
+            mac: None,
+            scope: Scope::new("/a".into(), false),
+            href: String::new(),
+            owner: None,
+            is_shared: true,
+            ends_us: 0,
+        };
+        let has_room = |count, holder| check_room(repeat_n(&lock, count), holder).is_ok();
+        assert!(has_room(HELD_MAX - 1, "ann") && !has_room(HELD_MAX, "ann"));
+        assert!(has_room(HELD_MAX, "ben") && !has_room(LOCKS_MAX, "ben"));
     }
 }

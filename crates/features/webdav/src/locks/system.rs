@@ -103,7 +103,7 @@ impl DavLockSystem for Locks {
             let Ok(table) = self.table().await else { return Vec::new() };
             let scope = Scope::new(text_of(&path), false);
             let mut shown = Vec::new();
-            for lock in &table.live {
+            for lock in table.live() {
                 if lock.scope.covers(&scope)
                     && self.may_change(&scope)
                     && self.reaches(lock, &scope)

@@ -1,7 +1,7 @@
 //! `GET` and `HEAD`. The library decides on conditions and ranges, and the content streams past it.
 
 use crate::{
-    call::Call,
+    call::{Call, internal},
     reply::{self, Answer},
     request::Head,
 };
@@ -10,7 +10,7 @@ use althing_protocol::Error;
 use axum::{body::Body, response::Response};
 use headers::{ContentRange, HeaderMapExt};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
-use std::{ops::Range, time::SystemTime};
+use std::ops::Range;
 use tokio::sync::OwnedSemaphorePermit;
 
 pub(crate) async fn get(mut call: Call, permit: OwnedSemaphorePermit) -> Answer<Response> {
@@ -25,8 +25,9 @@ pub(crate) async fn get(mut call: Call, permit: OwnedSemaphorePermit) -> Answer<
     if method == Method::GET {
         call.files.begin_download(&call.place.path).await?;
     }
-    drop_unsafe_shortcuts(&mut call.head, entry.modified);
+    drop_unsafe_range(&mut call.head);
     let (mut head, _) = call.ask(&call.snapshot(), String::new()).await?.into_parts();
+    head.headers.insert(header::LAST_MODIFIED, entry.http_date().try_into().map_err(internal)?);
     if matches!(head.status, StatusCode::NOT_MODIFIED | StatusCode::RANGE_NOT_SATISFIABLE) {
         head.headers.remove(header::CONTENT_LENGTH);
         return Ok(Response::from_parts(head, Body::empty()));
@@ -56,14 +57,8 @@ pub(crate) async fn get(mut call: Call, permit: OwnedSemaphorePermit) -> Answer<
     Ok(Response::from_parts(head, Body::from_stream(download(content, permit))))
 }
 
-/// Removes the headers that could lead to wrong content. Sending the whole file is always allowed.
-fn drop_unsafe_shortcuts(head: &mut Head, modified: SystemTime) {
-    // Clients set the file times, so a newer version can have an older time.
-    let known = head.text("if-modified-since").and_then(|it| httpdate::parse_http_date(it).ok());
-    if known != Some(modified) {
-        head.headers.remove(header::IF_MODIFIED_SINCE);
-    }
-    // Only a single range, with numbers that do not overflow the library's sums.
+/// Keeps only a single range, with numbers that do not overflow the library's sums. Sending the whole file is always allowed.
+fn drop_unsafe_range(head: &mut Head) {
     let is_bound = |text: &str| text.is_empty() || text.parse::<i64>().is_ok();
     let bounds = head.text("range").and_then(|it| it.strip_prefix("bytes=")?.split_once('-'));
     if !bounds.is_some_and(|(first, last)| is_bound(first) && is_bound(last)) {

@@ -13,7 +13,7 @@ pub(crate) use proppatch::proppatch;
 pub(crate) use transfer::transfer;
 pub(crate) use write::{delete, lock, mkcol, put};
 
-use crate::{ROOT, reply};
+use crate::{Agent, ROOT, reply};
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, StatusCode};
 
@@ -70,8 +70,11 @@ pub(crate) fn unsupported() -> Response {
 }
 
 /// Answers the requests for `/` with which Windows finds out whether a server speaks WebDAV. They reveal nothing, and
-/// so need no password.
+/// so need no password. Other clients get no answer, because GNOME mounts the highest folder that gives one.
 pub fn probe(method: &http::Method, headers: &HeaderMap) -> Option<Response> {
+    if Agent::of(headers) != Agent::Windows {
+        return None;
+    }
     let folder = |path: &str| {
         format!(
             "<D:response><D:href>{path}/</D:href><D:propstat><D:prop><D:resourcetype><D:collection/></D:resourcetype>\

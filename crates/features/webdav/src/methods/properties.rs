@@ -1,11 +1,10 @@
 //! The properties of files and folders, as XML.
 
-use super::proppatch::{WINDOWS, children};
-use crate::files::Entry;
+use super::proppatch::{OWNCLOUD, WINDOWS, children};
+use crate::{Agent, files::Entry};
 use althing_capsules::path;
 use althing_protocol::{Error, Result};
 use dav_server::ls::DavLock;
-use httpdate::HttpDate;
 use std::fmt::{self, Display, Write};
 use xml::escape::escape_str_pcdata;
 use xmltree::Element;
@@ -14,7 +13,7 @@ const SUPPORTED_LOCKS: &str = "<D:lockentry><D:lockscope><D:exclusive/></D:locks
     <D:locktype><D:write/></D:locktype></D:lockentry><D:lockentry><D:lockscope><D:shared/></D:lockscope>\
     <D:locktype><D:write/></D:locktype></D:lockentry>";
 
-const PROPERTIES: [Property; 13] = [
+const PROPERTIES: [Property; 14] = [
     Property::new("D:creationdate", Value::IsoTime),
     Property::new("D:getcontentlength", Value::Size),
     Property::new("D:getcontenttype", Value::ContentType),
@@ -25,13 +24,14 @@ const PROPERTIES: [Property; 13] = [
     Property::new("D:supportedlock", Value::SupportedLocks),
     Property::new("D:quota-available-bytes", Value::FreeBytes),
     Property::new("D:quota-used-bytes", Value::UsedBytes),
+    Property::new("O:checksums", Value::Checksums),
     Property::new("Z:Win32CreationTime", Value::HttpTime),
     Property::new("Z:Win32FileAttributes", Value::Attributes),
     Property::new("Z:Win32LastModifiedTime", Value::HttpTime),
 ];
 
 struct Property {
-    /// `D` is the prefix of WebDAV's namespace, and `Z` that of Windows.
+    /// `D` is the prefix of WebDAV's namespace, `O` that of ownCloud, and `Z` that of Windows.
     tag: &'static str,
     value: Value,
 }
@@ -39,6 +39,7 @@ struct Property {
 #[derive(Clone, Copy, PartialEq)]
 enum Value {
     Attributes,
+    Checksums,
     ContentType,
     Etag,
     FreeBytes,
@@ -59,6 +60,7 @@ impl Property {
     fn is_named_by(&self, element: &Element) -> bool {
         let prefix = match element.namespace.as_deref() {
             Some("DAV:") => "D:",
+            Some(OWNCLOUD) => "O:",
             Some(WINDOWS) => "Z:",
             _ => return false,
         };
@@ -69,8 +71,9 @@ impl Property {
         matches!(self.value, Value::FreeBytes | Value::UsedBytes)
     }
 
-    fn is_in_allprop(&self, agent: &str) -> bool {
-        !self.is_quota() && (self.tag.starts_with("D:") || agent.contains("Microsoft"))
+    fn is_in_allprop(&self, agent: Agent) -> bool {
+        let is_for_windows = self.tag.starts_with("Z:") && agent == Agent::Windows;
+        !self.is_quota() && (self.tag.starts_with("D:") || is_for_windows)
     }
 }
 
@@ -84,7 +87,7 @@ pub(super) struct Wanted {
 }
 
 impl Wanted {
-    pub(super) fn parse(xml: &str, agent: &str) -> Result<Self> {
+    pub(super) fn parse(xml: &str, agent: Agent) -> Result<Self> {
         let invalid =
             || Error::invalid("XML body: expected a propfind with prop, allprop or propname");
         let xml = if xml.is_empty() { "<propfind xmlns='DAV:'><allprop/></propfind>" } else { xml };
@@ -103,7 +106,7 @@ impl Wanted {
         Ok(Self {
             properties: PROPERTIES.into_iter().filter(is_wanted).collect(),
             has_only_names,
-            pads_used_bytes: agent.contains("WebDAVFS"),
+            pads_used_bytes: agent == Agent::Mac,
             free_bytes: None,
         })
     }
@@ -138,6 +141,7 @@ impl Wanted {
     fn exists(&self, value: Value, entry: &Entry) -> bool {
         match value {
             Value::Size => !entry.is_folder(),
+            Value::Checksums => entry.checksums.is_some(),
             Value::Etag => entry.etag.is_some(),
             Value::FreeBytes | Value::UsedBytes => self.free_bytes.is_some(),
             _ => true,
@@ -153,12 +157,17 @@ impl Wanted {
     ) -> fmt::Result {
         match value {
             Value::Attributes => write!(out, "{:08x}", windows_attributes(entry)),
+            Value::Checksums => write!(
+                out,
+                "<O:checksum>{}</O:checksum>",
+                entry.checksums.as_deref().unwrap_or_default()
+            ),
             Value::ContentType if entry.is_folder() => out.write_str("httpd/unix-directory"),
             Value::ContentType => out.write_str(&escape_str_pcdata(&entry.content_type)),
             Value::Etag => write!(out, "\"{}\"", entry.etag.as_deref().unwrap_or_default()),
             Value::FreeBytes => write!(out, "{}", self.free_bytes.unwrap_or_default()),
-            Value::HttpTime => write!(out, "{}", HttpDate::from(entry.modified)),
-            Value::IsoTime => write!(out, "{}", humantime::format_rfc3339_seconds(entry.modified)),
+            Value::HttpTime => out.write_str(&entry.http_date()),
+            Value::IsoTime => write!(out, "{}", entry.modified),
             Value::Kind if entry.is_folder() => out.write_str("<D:collection/>"),
             Value::Kind => Ok(()),
             Value::Locks => locks.iter().try_for_each(|lock| write_lock(out, lock)),

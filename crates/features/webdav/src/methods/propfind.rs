@@ -1,6 +1,9 @@
 //! `PROPFIND`. The library would build a tree of elements for each file, and skip the errors of a listing.
 
-use super::{properties::Wanted, proppatch::WINDOWS};
+use super::{
+    properties::Wanted,
+    proppatch::{OWNCLOUD, WINDOWS},
+};
 use crate::{
     call::{Call, dav_path, internal},
     files::Entry,
@@ -34,7 +37,7 @@ pub(crate) async fn propfind(
     permit: OwnedSemaphorePermit,
 ) -> Answer<Response> {
     let entry = call.entry()?;
-    let mut wanted = Wanted::parse(&xml, call.head.text("user-agent").unwrap_or_default())?;
+    let mut wanted = Wanted::parse(&xml, call.head.agent())?;
     let children = match call.head.text("depth") {
         depth if depth == Some("0") || !entry.is_folder() => stream::empty().boxed(),
         Some("1") | None => call.files.children(&call.place.path).await?,
@@ -48,7 +51,7 @@ pub(crate) async fn propfind(
     let report = Arc::new(Report { wanted, locks, href: href.clone() });
 
     let mut start = format!(
-        r#"<?xml version="1.0" encoding="utf-8"?><D:multistatus xmlns:D="DAV:" xmlns:Z="{WINDOWS}">"#
+        r#"<?xml version="1.0" encoding="utf-8"?><D:multistatus xmlns:D="DAV:" xmlns:O="{OWNCLOUD}" xmlns:Z="{WINDOWS}">"#
     );
     report.describe(&mut start, &href, entry).await?;
     let listed = children

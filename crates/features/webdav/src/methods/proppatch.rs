@@ -8,24 +8,25 @@ use crate::{
 use althing_capsules::{FileTime, need};
 use axum::response::Response;
 use http::StatusCode;
-use std::time::UNIX_EPOCH;
+use jiff::fmt::rfc2822::DateTimeParser;
 use xml::escape::escape_str_attribute;
 use xmltree::Element;
 
 pub(super) const WINDOWS: &str = "urn:schemas-microsoft-com:";
+pub(super) const OWNCLOUD: &str = "http://owncloud.org/ns";
 
 /// What becomes of one property in a `PROPPATCH`.
 #[derive(Clone, Copy, PartialEq)]
 enum Update {
     Time(FileTime),
-    /// Succeeds without effect, because Windows gives up a copy otherwise.
+    /// Succeeds without effect, because Windows gives up a copy otherwise, and rclone sends the file again.
     Ignored,
     Refused,
 }
 
 fn of_date(text: &str) -> Option<FileTime> {
-    let since_epoch = httpdate::parse_http_date(text).ok()?.duration_since(UNIX_EPOCH).ok()?;
-    FileTime::from_seconds(since_epoch.as_secs().try_into().ok()?)
+    let time = DateTimeParser::new().relaxed_weekday(true).parse_timestamp(text).ok()?;
+    FileTime::from_seconds(time.as_second())
 }
 
 impl Update {
@@ -35,7 +36,7 @@ impl Update {
         match (property.namespace.as_deref(), property.name.as_str()) {
             _ if action.name != "set" => Self::Refused,
             (Some(WINDOWS), "Win32LastModifiedTime") => time.map_or(Self::Ignored, Self::Time),
-            (Some(WINDOWS), _) => Self::Ignored,
+            (Some(WINDOWS), _) | (Some(OWNCLOUD), "checksums") => Self::Ignored,
             (Some("DAV:"), "lastmodified" | "getlastmodified") => {
                 time.map_or(Self::Refused, Self::Time)
             }

@@ -2,16 +2,16 @@
 
 use crate::{
     call::Call,
+    checksums::Verifier,
     edits::Beginning,
     files::Entry,
-    locks::Locks,
     reply::{self, Answer, Refusal},
     request::Head,
     saves::{self, Put},
 };
 use althing_capsules::FileTime;
 use althing_capsules::{Announced, Attributes, Body, path::check_is_free};
-use althing_protocol::{Error, Result};
+use althing_protocol::Error;
 use axum::response::{IntoResponse, Response};
 use dav_server::ls::DavLockSystem;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -35,11 +35,14 @@ pub(crate) async fn put(mut call: Call, body: Body) -> Answer<Response> {
         Some(size) => exactly(size, body),
         None => body,
     };
+    let verifier = Verifier::of(head);
+    let body = verifier.iter().fold(body, |body, verifier| verifier.watch(body));
     let beginning = Beginning::default();
     let body = beginning.watch(body);
     let drive = &files.drive;
     let received =
         drive.capsules.receive(&drive.context, &place.path, false, announced, body).await?;
+    let checksums = verifier.map(|verifier| verifier.verify(&place.path)).transpose()?;
     // Somebody may have locked the file during the upload.
     check_conditions_and_locks(&mut call).await?;
     call.files.remember_spelling(&call.place.path, &call.head.path.bare).await?;
@@ -51,6 +54,7 @@ pub(crate) async fn put(mut call: Call, body: Body) -> Answer<Response> {
         received: &received,
         beginning,
         attributes,
+        checksums,
         revision,
         evidence,
     };
@@ -72,7 +76,7 @@ async fn check_conditions_and_locks(call: &mut Call) -> Answer<()> {
     if !has_conditions && call.locks.are_absent()? {
         return Ok(());
     }
-    call.locks = Locks::new(call.files.local.clone());
+    call.locks = call.files.locks();
     call.rehearse(call.snapshot(), String::new()).await
 }
 
@@ -161,7 +165,7 @@ pub(crate) async fn lock(call: Call, xml: String) -> Answer<Response> {
         && let Err(error) = reserve(&call).await
     {
         _ = call.locks.unlock(&call.dav_path()?, token).await;
-        return Err(error.into());
+        return Err(error);
     }
     if is_new {
         let is_from_office = saves::is_from_office(&call.head.headers);
@@ -171,7 +175,7 @@ pub(crate) async fn lock(call: Call, xml: String) -> Answer<Response> {
 }
 
 /// A lock on a new name creates an empty file.
-async fn reserve(call: &Call) -> Result<()> {
+async fn reserve(call: &Call) -> Answer<()> {
     let path = &call.place.path;
     call.files.check_parent(&call.place).await?;
     let received = call.files.receive_empty(path).await?;
@@ -181,6 +185,7 @@ async fn reserve(call: &Call) -> Result<()> {
         received: &received,
         beginning: &[],
         attributes,
+        checksums: None,
         revision: Some(0),
         evidence: None,
     };

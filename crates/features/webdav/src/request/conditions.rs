@@ -1,6 +1,7 @@
-//! Checks the syntax of conditions. The library panics on some malformed ones, and takes the others as true.
+//! Prepares conditions for the library. It panics on some malformed ones, takes the others as true, and trusts dates.
 
 use super::{UrlPath, split_url};
+use crate::files::Entry;
 use althing_protocol::{Error, Result};
 use http::{HeaderMap, HeaderValue, header};
 
@@ -21,6 +22,22 @@ pub(super) fn normalise(headers: &mut HeaderMap) -> Result<()> {
     })?;
     headers.insert("if", value);
     Ok(())
+}
+
+/// Makes each condition on a date say that the file has changed, unless that date names the version in `entry`.
+pub(super) fn judge_dates(headers: &mut HeaderMap, entry: &Entry) {
+    let is_stale =
+        |date: Option<&HeaderValue>| date.is_some_and(|it| !entry.is_named_by(it.as_bytes()));
+    if is_stale(headers.get(header::IF_MODIFIED_SINCE)) {
+        headers.remove(header::IF_MODIFIED_SINCE);
+    }
+    if is_stale(headers.get(header::IF_RANGE).filter(|it| !it.as_bytes().ends_with(b"\""))) {
+        headers.remove(header::RANGE);
+    }
+    // An ETag takes precedence over the date.
+    if is_stale(headers.get(header::IF_UNMODIFIED_SINCE)) {
+        headers.entry(header::IF_MATCH).or_insert(HeaderValue::from_static("\"another version\""));
+    }
 }
 
 /// Repeats each tag before all of its lists, as an absolute URL. The library understands no other form.

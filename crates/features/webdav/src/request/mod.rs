@@ -7,6 +7,7 @@ mod path;
 pub use path::{ROOT, split_url};
 pub(crate) use path::{UrlPath, encoded, parent_of};
 
+use crate::{Agent, files::Entry};
 use althing_protocol::{Error, Result};
 use http::{HeaderMap, Method, header, request::Parts};
 
@@ -29,6 +30,15 @@ impl Head {
         self.headers.get(name)?.to_str().ok()
     }
 
+    pub(crate) fn agent(&self) -> Agent {
+        Agent::of(&self.headers)
+    }
+
+    /// Call this before the library sees the request.
+    pub(crate) fn judge_dates(&mut self, entry: &Entry) {
+        conditions::judge_dates(&mut self.headers, entry);
+    }
+
     /// Whether the request depends on the file's present version.
     pub(crate) fn is_conditional(&self) -> bool {
         let names = [header::IF_MATCH, header::IF_NONE_MATCH, header::IF_UNMODIFIED_SINCE];
@@ -38,10 +48,22 @@ impl Head {
 
     /// The node has checked the host in this header.
     pub(crate) fn destination(&self) -> Result<UrlPath> {
-        let value = self.headers.get("destination");
-        let url = value.and_then(|value| str::from_utf8(value.as_bytes()).ok());
-        let url = url.ok_or_else(|| Error::invalid("header destination: expected a URL"))?;
-        UrlPath::parse(split_url(url).1)
+        let invalid =
+            || Error::invalid("header destination: expected a URL, percent-encoded as UTF-8");
+        let url = self.headers.get("destination").ok_or_else(invalid)?.as_bytes();
+        if let Some(database) = self.database_of_keepass(url) {
+            return Ok(database);
+        }
+        UrlPath::parse(split_url(str::from_utf8(url).map_err(|_| invalid())?).1)
+    }
+
+    /// KeePass 2 deletes its database, and then moves `NAME.tmp` to `NAME`, which it sends unescaped and in Latin-1.
+    fn database_of_keepass(&self, destination: &[u8]) -> Option<UrlPath> {
+        let database = self.path.bare.strip_suffix(".tmp")?;
+        let url = String::from_iter(destination.iter().copied().map(char::from));
+        let is_meant =
+            !destination.is_ascii() && split_url(&url).1.strip_prefix(ROOT) == Some(database);
+        is_meant.then(|| UrlPath { bare: database.to_owned(), has_slash: false })
     }
 
     pub(crate) fn may_overwrite(&self) -> Result<bool> {

@@ -9,6 +9,11 @@ use percent_encoding::{
 /// The URL path under which the node serves WebDAV.
 pub const ROOT: &str = "/dav";
 
+/// The files in which macOS keeps a folder's icon. Their names end in a carriage return, which no path may have.
+const ICONS: [&str; 2] = ["Icon\r", "._Icon\r"];
+/// What macOS itself stores for a carriage return on a drive that forbids it.
+const RETURN_STAND_IN: &str = "\u{f00d}";
+
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
@@ -55,7 +60,10 @@ impl UrlPath {
                 return Err(invalid("has a slash within a name; choose another name"));
             }
             bare.push('/');
-            bare.push_str(&name);
+            match ICONS.contains(&&*name) {
+                true => bare.push_str(&name.replace('\r', RETURN_STAND_IN)),
+                false => bare.push_str(&name),
+            }
         }
         if !bare.is_empty() {
             FilePath::parse(&bare)?;

@@ -80,6 +80,8 @@ test("a member signs out a lost phone from her laptop, and keeps her private fol
   await phone.getByRole("heading", { name: "Phones and computers" }).waitFor();
   await goTo(phone, "#/files/home/cleo/");
   await phone.getByText("diary.txt").waitFor();
+  await family.node.run("private", "open", "/home/cleo");
+  await phone.getByText("Others can see what you add here.").waitFor();
 });
 
 test("an upload renews its wake lock, and the next visit says what was left", async (t) => {

@@ -193,7 +193,7 @@ impl RightsManager {
         change.together(successors.iter().map(sys::grant));
         change.together(revocations);
         change.notes.push(format!(
-            "{path} is open; its trash and its earlier values stay hidden from new readers"
+            "{path} is open; its trash and its earlier values stay hidden from new readers, but not from a later holder"
         ));
         Ok(FolderChanged { path, changed: change.conclude(&context, sign).await? })
     }

@@ -42,10 +42,10 @@ pub(crate) fn check_is_meant(
 
 /// Whether any key can be rejected. If not, a signed envelope need not be decoded for that.
 pub fn may_reject_keys(privacy: &Privacy) -> bool {
-    reserves_other_scripts(privacy) || privacy.folders().next().is_some()
+    reserves_non_ascii(privacy) || privacy.folders().next().is_some()
 }
 
-fn reserves_other_scripts(privacy: &Privacy) -> bool {
+fn reserves_non_ascii(privacy: &Privacy) -> bool {
     privacy.exclusive_grants().any(|grant| non_ascii_path(grant).is_some())
 }
 
@@ -55,7 +55,7 @@ fn reserves_other_scripts(privacy: &Privacy) -> bool {
 /// `denied` for a key in another spelling of a reserved folder.
 pub fn check_keys(realm: &Realm, instructions: &[v1::Instruction]) -> Result<()> {
     let privacy = realm.privacy()?;
-    if !reserves_other_scripts(&privacy) {
+    if !reserves_non_ascii(&privacy) {
         return Ok(());
     }
     // The sidecars of a file that is already there reveal nothing new.

@@ -5,7 +5,7 @@ import { isRefusalFinal, noteAccepted } from "./moving/acceptance.ts";
 import { check } from "./moving/move.ts";
 import { server } from "./moving/server.ts";
 import type { Input, Operation, OperationWithOptionalInput, Output } from "./operations.ts";
-import { signOut, token } from "./session.ts";
+import { endSession, token } from "./session.ts";
 import { firstOf } from "./signals.ts";
 
 /** How old an answer may be. Pages read what this node has: that works without a leader, too. */
@@ -127,10 +127,7 @@ export async function request(path: string, options: RequestInit): Promise<Respo
   at.heardMs = performance.now();
   if (response.status === 401) {
     if (!(await isRefusalFinal(at, used))) throw new Away(NOT_ACCEPTED);
-    signOut(
-      "This node does not know the token. It may have expired or been revoked. If someone sent you this link, ask for a new one.",
-      used,
-    );
+    endSession(used);
     throw refusalIn(await bodyOf(response), response.status);
   }
   // A proxy's error says nothing about the token.

@@ -5,12 +5,15 @@ import { parse, to } from "./route.ts";
 
 const KEY = "althing.token";
 const ACCEPTOR_KEY = "althing.accepted-by";
+const ENDED_KEY = "althing.ended";
 const TOKEN = /^[\w.~+/=-]+$/;
 
 /** The token; none while nobody is signed in. */
 export const token = new Cell<string | null>(null);
-/** Why a person has to sign in again. */
+/** Why the last attempt to sign in has failed. */
 export const refusal = new Cell<string | null>(null);
+/** Whether the node has rejected the last token of this tab. A guest may reload the page, and must still learn that. */
+export const hasEnded = new Cell(false);
 
 /** Whether the token holds for this tab alone, because the browser has another one. */
 export const isTabOnly = new Cell(false);
@@ -21,6 +24,7 @@ const TAB: Store = "sessionStorage";
 
 /** Takes the token out of the address, or out of what this browser keeps. */
 export function start(): void {
+  hasEnded.value = stored(TAB, ENDED_KEY) !== null;
   restore();
   takeFromAddress();
   window.addEventListener("hashchange", takeFromAddress);
@@ -44,7 +48,7 @@ export function signIn(given: string): void {
     refusal.value = "That is not a token. A token contains only letters, digits and _.";
     return;
   }
-  refusal.value = null;
+  noteEnded(false);
   store(TAB, null);
   store((stored(BROWSER) ?? given) === given ? BROWSER : TAB, given);
   use(given);
@@ -57,13 +61,30 @@ export function keepForBrowser(): void {
   use(token.value);
 }
 
-/** Forgets `refused`, unless someone has signed in with another token in the meantime. */
-export function signOut(reason: string | null, refused = token.value): void {
-  if (token.value !== refused) return;
-  refusal.value = reason;
-  for (const place of [TAB, BROWSER]) if (stored(place) === refused) store(place, null);
+/** Forgets the token of this tab, because the person wants that. */
+export function signOut(): void {
+  forget(token.value);
+  noteEnded(false);
+  use(stored(BROWSER));
+}
+
+/** Forgets a token that the node has rejected, unless someone has signed in with another one in the meantime. */
+export function endSession(rejected: string | null): void {
+  if (token.value !== rejected) return;
+  forget(rejected);
+  noteEnded(true);
   // A rejected link must not appear to work by showing the data of the browser's own token.
-  use(reason === null ? stored(BROWSER) : null);
+  use(null);
+}
+
+function forget(gone: string | null): void {
+  for (const place of [TAB, BROWSER]) if (stored(place) === gone) store(place, null);
+}
+
+function noteEnded(isSo: boolean): void {
+  refusal.value = null;
+  hasEnded.value = isSo;
+  store(TAB, isSo ? "yes" : null, ENDED_KEY);
 }
 
 /** The node that accepted the token last. */

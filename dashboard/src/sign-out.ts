@@ -23,5 +23,5 @@ export function signOutWithApps(you: Person | undefined): void {
       if (!isKind(error, "not-found")) refusal.value ??= UNCONFIRMED;
     });
   }
-  signOut(null);
+  signOut();
 }

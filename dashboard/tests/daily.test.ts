@@ -144,7 +144,10 @@ test("the person uploads photos, finds one, deletes it, and brings it back", STE
   await tile(page, "beach-private.jpg").waitFor();
   await press(page, "Options");
   await press(page, "New folder…");
+  await page.getByLabel("Name of a new or existing folder").fill("..");
+  await page.getByText("needs a name").waitFor();
   await page.getByLabel("Name of a new or existing folder").fill("holiday");
+  await page.getByText("needs a name").waitFor({ state: "detached" });
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: "holiday" }).waitFor();
   const photos = [photo("beach.jpg", 2), photo("harbour.jpg", 3), photo("lighthouse.jpg", 4)];

@@ -68,6 +68,23 @@ test("the viewer shares one photo, hides it, and goes on to the next", async (t)
   assert.deepEqual(await family.tree("/walk/"), ["/walk/b.jpg"]);
 });
 
+test("the viewer does not doubt the trash while it is still asking for the policy", async (t) => {
+  await family.put("/bin/old.jpg", placeAt("2016:01:01 12:00:00"));
+  const page = await family.phoneOf("ann", t, "#/files/bin/");
+  let answer = () => {};
+  const isAnswered = new Promise<void>((resolve) => (answer = resolve));
+  await page.route("**/v1/call", async (route) => {
+    if (route.request().postDataJSON().operation === "query:policy.get.v1") await isAnswered;
+    await route.continue();
+  });
+  await tile(page, "old.jpg").tap();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete" }).tap();
+  assert.doesNotMatch(await textOf(page), /cannot be undone/);
+  answer();
+  await page.getByRole("button", { name: "Undo" }).waitFor();
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+});
+
 test("a member learns what sharing and hiding need, and sees technical details only on request", async (t) => {
   const page = await family.phoneOf("ben", t, "#/files/photos/");
   await tile(page, "sea.jpg").tap();

@@ -27,6 +27,11 @@ export function within(folder: string, typed: string): string {
   return typed.startsWith("/") ? typed : folder + typed;
 }
 
+/** Whether a part of `path` is empty, blank, `.` or `..`. */
+export function lacksName(path: string): boolean {
+  return /\/(\.{0,2}|\s+)\//.test(path.replace(/\/?$/, "/"));
+}
+
 export function isFolder(path: string): boolean {
   return path.endsWith("/");
 }

@@ -8,7 +8,7 @@ export function TabOnly() {
     <aside class="card tab-only" aria-label="Sign-in">
       <p>This link signs in only this tab. Other tabs keep the earlier sign-in.</p>
       <div class="buttons">
-        <button type="button" onClick={() => signOut(null)}>
+        <button type="button" onClick={signOut}>
           Go back to it
         </button>
         <button type="button" onClick={keepForBrowser}>

@@ -6,25 +6,21 @@ import { Command } from "../components/command.tsx";
 import { Warned } from "../components/warned.tsx";
 import { asError } from "../live.ts";
 import { route } from "../route.ts";
-import { refusal, signIn, tokenIn } from "../session.ts";
+import { hasEnded, refusal, signIn, tokenIn } from "../session.ts";
 import { TITLE_CHARS_MAX } from "../titles/titles.ts";
 import { plain } from "../words.ts";
 import "../style/sign-in.css";
 
 export function SignInPage() {
   const why = useCell(refusal);
+  const isEnded = useCell(hasEnded);
   const isForApp = useCell(route).page === "open-app";
   useEffect(() => {
     document.title = "Sign in · Althing";
   }, []);
   return (
     <main class="sign-in">
-      <h1>Sign in</h1>
-      <p>
-        {matchMedia("(display-mode: standalone)").matches
-          ? "Welcome. This icon has its own sign-in, apart from your browser's. A short code lets you in."
-          : "Welcome. Whether this device is new or has forgotten you, a short code lets you in."}
-      </p>
+      {isEnded ? <Ended /> : <Welcome />}
       {why !== null && (
         <p class="problem" role="alert">
           {why}
@@ -35,6 +31,33 @@ export function SignInPage() {
       <Help />
       <Warned />
     </main>
+  );
+}
+
+function Welcome() {
+  return (
+    <>
+      <h1>Sign in</h1>
+      <p>
+        {matchMedia("(display-mode: standalone)").matches
+          ? "Welcome. This icon has its own sign-in, apart from your browser's. A short code lets you in."
+          : "Welcome. Whether this device is new or has forgotten you, a short code lets you in."}
+      </p>
+    </>
+  );
+}
+
+/** The node cannot tell an ended link of a guest from a member's, and the guest has no use for the form. */
+function Ended() {
+  return (
+    <>
+      <h1>This link no longer works</h1>
+      <p role="alert">
+        It may have expired or been revoked. If someone shared files with you, ask them for a new
+        link.
+      </p>
+      <h2>Sign in, if you live here</h2>
+    </>
   );
 }
 

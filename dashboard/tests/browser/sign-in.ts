@@ -26,7 +26,9 @@ export function signIn(world: World): void {
       const context = await visitor(world.browser, "desktop");
       const page = await context.newPage();
       await page.goto(`${world.home.address}/#token=althing_wrong`);
-      await page.getByText("This node does not know the token.").waitFor();
+      await page.getByText("ask them for a new link").waitFor();
+      await page.reload();
+      await page.getByRole("heading", { name: "This link no longer works" }).waitFor();
       assert.equal(await page.evaluate(() => localStorage.length), 0);
       await context.close();
     });
@@ -74,7 +76,7 @@ export function signIn(world: World): void {
       const owner = await world.open(home);
       const other = await owner.context().newPage();
       await other.goto(`${home.address}/#token=althing_wrong`);
-      await other.getByText("This node does not know the token.").waitFor();
+      await other.getByText("This link no longer works").waitFor();
       await other.goto(`${home.address}/#token=${token}`);
       await other.getByRole("heading", { name: "album" }).waitFor();
       await Promise.all([owner.reload(), other.reload()]);

@@ -73,7 +73,12 @@ function Item({ mailbox, all }: { mailbox: Mailbox; all: Mailbox[] }) {
       }
       below={
         isChanging && (
-          <ChangeMailbox mailbox={mailbox} login={login} sharesLogin={sharesLogin} close={() => setChanging(false)} />
+          <ChangeMailbox
+            mailbox={mailbox}
+            login={login}
+            sharesLogin={sharesLogin}
+            close={() => setChanging(false)}
+          />
         )
       }
     >

@@ -1,7 +1,6 @@
 import { useState } from "preact/hooks";
-import { isKind } from "../../api.ts";
 import { checkMoves } from "../../capsules/moves.ts";
-import { folderOf, nameIn, within } from "../../capsules/path.ts";
+import { folderOf, lacksName, nameIn, within } from "../../capsules/path.ts";
 import { asError } from "../../live.ts";
 import { go, to } from "../../route.ts";
 import { isRefused, useSender } from "../../send.ts";
@@ -44,6 +43,9 @@ function Rename({ path }: { path: string }) {
   const [typed, setTyped] = useState(nameIn(path));
   const { sending, send, forget } = useSender();
   const target = within(folderOf(path), typed.endsWith("/") ? typed + nameIn(path) : typed);
+  const isNameless = typed !== "" && lacksName(target);
+  const isMove = !isNameless && folderOf(target) !== folderOf(path);
+  const [isTaken, setTaken] = useState(false);
   const [exposure, setExposure] = useState<string | null>(null);
   const [checkError, setCheckError] = useState<Error | null>(null);
   const rename = async (event: SubmitEvent) => {
@@ -51,12 +53,15 @@ function Rename({ path }: { path: string }) {
     const check = await checkMoves([{ path, to: target }]).catch(asError);
     setCheckError(check instanceof Error ? check : null);
     if (check instanceof Error) return;
+    if (check.taken.length > 0) return setTaken(true);
     if (check.exposure && check.exposure !== exposure) return setExposure(check.exposure);
     const input = { from: path, to: target, widen: exposure !== null };
     if (await send("action:vdfs.move_files.v1", input)) go(to.capsule(target));
   };
+  const verb = isMove ? "Move it" : "Rename it";
   const type = (text: string) => {
     setTyped(text);
+    setTaken(false);
     setExposure(null);
     forget();
   };
@@ -64,17 +69,17 @@ function Rename({ path }: { path: string }) {
     <form class="card" onSubmit={rename}>
       <PathField label="New name, or a path from /" value={typed} onInput={type} />
       <div aria-live="polite">
+        {isNameless && <p class="problem">The file and each folder in the path need a name.</p>}
+        {isTaken && <p class="problem">That name is taken. Choose another one.</p>}
+        {isMove && <p class="soft">The file moves into the folder {plain(folderOf(target))}.</p>}
         {exposure !== null && (
           <p class="attention">Others would see the file there: {plain(exposure)}.</p>
         )}
         {checkError && <Unread error={checkError} />}
         <Failure sending={sending} />
-        {sending.state === "failed" && isKind(sending.error, "conflict") && (
-          <p>Renaming never replaces a file. If the name is taken, choose another one.</p>
-        )}
       </div>
-      <button type="submit" disabled={sending.state === "waiting" || target === path}>
-        {exposure === null ? "Rename it" : "Move and share"}
+      <button type="submit" disabled={sending.state === "waiting" || target === path || isNameless}>
+        {exposure === null ? verb : "Move and share"}
       </button>
     </form>
   );

@@ -5,7 +5,7 @@ import { Album } from "../../capsules/album.ts";
 import { isComplete, useBatch } from "../../capsules/batch.ts";
 import type { Choice } from "../../capsules/choice.ts";
 import { hides, NeedsConsent, objectionTo, planMoves, stepsOf } from "../../capsules/moves.ts";
-import { folderOf, nameIn, within } from "../../capsules/path.ts";
+import { commonFolder, folderOf, lacksName, nameIn, within } from "../../capsules/path.ts";
 import { go, to } from "../../route.ts";
 import { count, plain } from "../../words.ts";
 import { PathField } from "./path-field.tsx";
@@ -20,9 +20,14 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
   const batch = useBatch("Moved");
   const { progress } = batch;
   const [typed, setTyped] = useState(files ? "" : nameIn(folder));
-  const target = within(files ? folder : folderOf(folder), typed.trim()).replace(/\/?$/, "/");
+  // The timeline of all photos is no folder that a person thinks of.
+  const here = folder === "/" ? commonFolder((files ?? []).map(({ path }) => path)) : null;
+  const target = within(files ? (here ?? folder) : folderOf(folder), typed.trim()).replace(
+    /\/?$/,
+    "/",
+  );
   const isEmpty = typed.trim() === "";
-  const lacksName = !isEmpty && /\/(\.{0,2}|\s+)\//.test(target);
+  const isNameless = !isEmpty && lacksName(target);
   const isHiding = useRef(false);
   const refusal = progress.state === "refused" ? progress.error : null;
   const asked = refusal instanceof NeedsConsent && refusal.target === target ? refusal : null;
@@ -60,8 +65,8 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
             </small>
           )}
           <div aria-live="polite">
-            {lacksName && <p class="problem">Each folder in the path needs a name.</p>}
-            {!lacksName && !isEmpty && (
+            {isNameless && <p class="problem">Each folder in the path needs a name.</p>}
+            {!isNameless && !isEmpty && (
               <p class="soft">
                 {plain(target)} is {access.isPrivate(target) ? "private" : "not private"}.
               </p>
@@ -82,7 +87,7 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
       {!batch.isBusy && (
         <div class="buttons">
           {isOpen && (
-            <button type="submit" disabled={isEmpty || lacksName || (!files && target === folder)}>
+            <button type="submit" disabled={isEmpty || isNameless || (!files && target === folder)}>
               {verbFor(choice, asked)}
             </button>
           )}

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
 import { downloadZip } from "../../capsules/addresses.ts";
-import { within } from "../../capsules/path.ts";
+import { lacksName, within } from "../../capsules/path.ts";
 import { go, to } from "../../route.ts";
 import { PrivateNote } from "../people/private-note.tsx";
 import { SharedNote } from "../people/shared-note.tsx";
@@ -94,15 +94,22 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
 /** A folder is only the beginning of paths, so a new folder is opened like any other. */
 function OtherFolder({ folder }: { folder: string }) {
   const [name, setName] = useState("");
+  const target = within(folder, name.trim()).replace(/\/*$/, "/");
+  const isNameless = name !== "" && (name.trim() === "" || lacksName(target));
   const open = (event: SubmitEvent) => {
     event.preventDefault();
-    go(to.capsule(within(folder, name.trim()).replace(/\/*$/, "/")));
+    go(to.capsule(target));
   };
   return (
     <form class="card" onSubmit={open}>
       <PathField label="Name of a new or existing folder" value={name} onInput={setName} />
+      <div aria-live="polite">
+        {isNameless && <p class="problem">Each folder in the path needs a name.</p>}
+      </div>
       <div class="buttons">
-        <button type="submit">Open it</button>
+        <button type="submit" disabled={isNameless}>
+          Open it
+        </button>
         <small>A new folder is saved once it contains a file.</small>
       </div>
     </form>

@@ -33,6 +33,8 @@ interface Props {
 export function Versions({ path, exact = false, children }: Props) {
   const [after, setAfter] = useState<string | null>(null);
   const [exposed, setExposed] = useState<string | null>(null);
+  // The replaced version takes the row of the restored one, so a second click would undo the first.
+  const [swapped, setSwapped] = useState<string | null>(null);
   const { value, error } = useAnswer("query:trash.list.v1", {
     path,
     exact,
@@ -48,6 +50,14 @@ export function Versions({ path, exact = false, children }: Props) {
           Others now see <a href={to.capsule(exposed)}>{plain(exposed)}</a>, which had been hidden.
         </p>
       )}
+      {swapped !== null && (
+        <p role="status">
+          The earlier version of {plain(nameIn(swapped))} is back.{" "}
+          <button type="button" class="quiet" onClick={() => setSwapped(null)}>
+            Choose another version
+          </button>
+        </p>
+      )}
       {!exact && value && versions.length === 0 && (
         <Empty icon={Trash2} title="The trash is empty">
           Deleted and replaced files stay in the trash for 30 days, unless a policy says otherwise.
@@ -59,7 +69,9 @@ export function Versions({ path, exact = false, children }: Props) {
           <Item
             key={`${version.path} ${version.id} ${version.deleted_us}`}
             version={version}
+            isOffered={version.path !== swapped}
             onExposed={setExposed}
+            onSwapped={setSwapped}
           />
         ))}
       </ul>
@@ -68,10 +80,19 @@ export function Versions({ path, exact = false, children }: Props) {
   );
 }
 
-function Item({ version, onExposed }: { version: Version; onExposed: (path: string) => void }) {
+interface ItemProps {
+  version: Version;
+  isOffered: boolean;
+  onExposed: (path: string) => void;
+  /** The version has taken the place of another. */
+  onSwapped: (path: string) => void;
+}
+
+function Item({ version, isOffered, onExposed, onSwapped }: ItemProps) {
   const { path, id, size: bytes, deleted_us, until_us, replaced } = version;
   const { sending, send } = useSender<typeof UNDELETE>(({ exposed }) => {
     if (exposed?.includes(path)) onExposed(path);
+    if (replaced) onSwapped(path);
   });
   const restore = () => send(UNDELETE, { path, version: id, replace: replaced });
   const kind = kindOf({ path });
@@ -94,7 +115,11 @@ function Item({ version, onExposed }: { version: Version; onExposed: (path: stri
         <Failure sending={sending} />
       </div>
       <Allowed to="put" at={path}>
-        <button type="button" disabled={sending.state === "waiting"} onClick={restore}>
+        <button
+          type="button"
+          disabled={!isOffered || sending.state === "waiting"}
+          onClick={restore}
+        >
           {replaced ? "Restore this version" : "Restore"}
         </button>
       </Allowed>

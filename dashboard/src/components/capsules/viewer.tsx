@@ -58,10 +58,18 @@ export function Viewer({
   // A member who may not share learns how to get the right. A guest does not.
   const offersShare = mayRemove || access.mayShare(folderOf(photo.path));
   const [hasDetails, setDetails] = useState(false);
-  // This names a path, so it ends with the step to another photo.
-  const [confirming, setConfirming] = useState<string | null>(null);
+  // The wish to delete names a photo, and ends with the step to another one.
+  const [unwanted, setUnwanted] = useState<string | null>(null);
+  useLayoutEffect(() => setUnwanted(null), [photo.path]);
+  const isUnwanted = unwanted === photo.path;
   const hasTrash = useHasTrash(photo.path);
-  const askOrRemove = () => (hasTrash ? remove(true) : setConfirming(photo.path));
+  const askOrRemove = () => setUnwanted(photo.path);
+  // A quick press comes before the node has said whether there is a trash.
+  useLayoutEffect(() => {
+    if (!isUnwanted || !hasTrash) return;
+    setUnwanted(null);
+    remove(true);
+  });
   useLayoutEffect(() => {
     dialog.current?.showModal();
     document.documentElement.classList.add("viewing");
@@ -147,10 +155,10 @@ export function Viewer({
         {hasDetails && <PhotoDetails key={photo.path} photo={photo} />}
       </div>
       <div class="viewer-notes">
-        {confirming === photo.path && (
+        {isUnwanted && hasTrash === false && (
           <div class="buttons" role="alert">
             <span>This cannot be undone here.</span>
-            <button type="button" onClick={() => setConfirming(null)}>
+            <button type="button" onClick={() => setUnwanted(null)}>
               Keep it
             </button>
             <button type="button" class="problem" onClick={() => remove(false)}>
@@ -164,8 +172,9 @@ export function Viewer({
   );
 }
 
-/** False until the node has said so. A snapshot of a dataset keeps its files from the trash. */
-function useHasTrash(path: string): boolean {
-  const { value } = useAnswer("query:policy.get.v1", { path });
-  return value !== null && value.policy.trash !== "off" && !path.startsWith("/zfs/");
+/** Null until the node has answered. A snapshot of a dataset keeps its files from the trash. */
+function useHasTrash(path: string): boolean | null {
+  const { value, error } = useAnswer("query:policy.get.v1", { path });
+  if (value === null) return error === null ? null : false;
+  return value.policy.trash !== "off" && !path.startsWith("/zfs/");
 }

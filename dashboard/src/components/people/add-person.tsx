@@ -24,7 +24,14 @@ export function AddPerson({ close }: { close: () => void }) {
   const title = titleOf(typed);
   if (sending.state === "done") {
     const { token } = sending.answer;
-    return <NewLink title={`The link for ${isolated(title)}`} token={token} close={close} />;
+    return (
+      <NewLink
+        title={`The link for ${isolated(title)}`}
+        token={token}
+        allows="sign in"
+        close={close}
+      />
+    );
   }
   const isWaiting = sending.state === "waiting";
   const add = (event: SubmitEvent) => {

@@ -7,8 +7,16 @@ import { Command } from "../command.tsx";
 import { Failure } from "../failure.tsx";
 import { Qr } from "./qr.tsx";
 
+interface Props {
+  title: string;
+  token: string;
+  /** What its holder can do, like `sign in`. */
+  allows: string;
+  close: () => void;
+}
+
 /** The link of a new token. The page can show it only now. */
-export function NewLink(props: { title: string; token: string; close: () => void }) {
+export function NewLink(props: Props) {
   const origin = usePhoneOrigin();
   const card = useRef<HTMLElement>(null);
   // The form that had the focus is gone.
@@ -17,7 +25,7 @@ export function NewLink(props: { title: string; token: string; close: () => void
   return (
     <section ref={card} class="card secret" tabIndex={-1} aria-label={props.title}>
       <b>{props.title}</b>
-      <p>This link is shown only once. Anyone who has it can sign in.</p>
+      <p>This link is shown only once. Anyone who has it can {props.allows}.</p>
       {origin && <Qr text={link} />}
       {origin !== undefined && <Command>{link}</Command>}
       {origin && (

@@ -51,7 +51,12 @@ export function ShareForm({ choice, close }: { choice: Choice; close: () => void
   return (
     <div class="people">
       {sending.state === "done" ? (
-        <NewLink title={title} token={sending.answer.token} close={close} />
+        <NewLink
+          title={title}
+          token={sending.answer.token}
+          allows="see these files"
+          close={close}
+        />
       ) : (
         <form class="card" onSubmit={share}>
           <Unreachable />

@@ -62,7 +62,14 @@ export function folders(shelf: Shelf): void {
     await press(page, "Rename…");
     await page.getByLabel("New name").fill("b");
     await press(page, "Rename it");
-    await page.getByText("If the name is taken").waitFor();
+    await page.getByText("That name is taken.").waitFor();
+    for (const [typed, said] of [
+      ["   ", "need a name"],
+      ["Insurance 03/2024.pdf", "moves into the folder /notes/Insurance 03/"],
+    ] as const) {
+      await page.getByLabel("New name").fill(typed);
+      await page.getByText(said).waitFor();
+    }
     await page.getByLabel("New name").fill("c");
     await press(page, "Rename it");
     await page.getByRole("heading", { name: "c", exact: true }).waitFor();

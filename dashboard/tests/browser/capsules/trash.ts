@@ -21,6 +21,8 @@ export function trash(shelf: Shelf): void {
     await page.getByRole("heading", { name: "Earlier versions" }).waitFor();
     await press(page, "Restore this version");
     await page.getByText("10 bytes · replaced").waitFor();
+    await page.getByText("The earlier version of letter is back.").waitFor();
+    assert.ok(await page.getByRole("button", { name: "Restore this version" }).isDisabled());
     assert.equal(String(await shelf.get("/bin/letter")), "first");
 
     await goTo(page, "#/trash/bin/");

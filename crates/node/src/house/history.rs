@@ -95,6 +95,10 @@ fn cloned(member: &MemberFacts) -> Problem {
 }
 
 fn went_back(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
+    // The split has its own remedy, and a recovery would discard the other side's writes.
+    if !facts.forks.is_empty() {
+        return None;
+    }
     let since_us = member.unfit_since_us.unwrap_or(facts.now_us);
     let all_answer = facts.answering().count() == facts.members.len();
     if all_answer && facts.now_us.saturating_sub(since_us) < CATCH_UP_US {

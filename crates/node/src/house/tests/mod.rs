@@ -4,7 +4,7 @@ mod failures;
 
 use super::*;
 use crate::names::{of_machines, tests::member};
-use althing_realm::MemberNow;
+use althing_realm::{Fork, ForkSide, MemberNow};
 
 /// 2026-03-04 17:00:51 UTC.
 const NOW_US: u64 = 1_772_643_651_000_000;
@@ -113,6 +113,19 @@ fn machine_counts_as_agreeing_only_after_its_history_is_verified() {
         let said = with(history);
         assert!(said.contains("2 of 3 machines agree.") && said.contains(words), "{said}");
     }
+}
+
+#[test]
+fn an_old_copy_gets_no_advice_to_recover_once_the_realm_has_split() {
+    let mut facts = well(3);
+    facts.members[1].shown.live.as_mut().unwrap().history = Comparison::WentBack;
+    facts.members[1].unfit_since_us = Some(NOW_US - 2 * MINUTE_US);
+    let advises_recovery =
+        |facts: &Facts| history::problems(facts).any(|it| it.remedy.contains("recover --alone"));
+    assert!(advises_recovery(&facts));
+    let side = |member| ForkSide { member, last: 21, last_us: NOW_US };
+    facts.forks.push(Fork { shared: 20, ours: side(1), theirs: side(3) });
+    assert!(!advises_recovery(&facts));
 }
 
 #[test]

@@ -70,7 +70,8 @@ export function signOut(): void {
 
 /** Forgets a token that the node has rejected, unless someone has signed in with another one in the meantime. */
 export function endSession(rejected: string | null): void {
-  if (token.value !== rejected) return;
+  // A last poll may go out without a token, just after the person has signed out.
+  if (rejected === null || token.value !== rejected) return;
   forget(rejected);
   noteEnded(true);
   // A rejected link must not appear to work by showing the data of the browser's own token.

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { textOf } from "./support/browser.ts";
-import { press } from "./support/capsules.ts";
+import { choose, goTo, press } from "./support/capsules.ts";
 import { checkAccess } from "./support/checks.ts";
 import { Family } from "./support/family.ts";
 import { navigate } from "./support/navigation.ts";
@@ -64,7 +64,7 @@ test("the viewer shares one photo, hides it, and goes on to the next", async (t)
   await press(page, "Hide it");
   await page.locator(".stage").getByAltText("b.jpg").waitFor();
   await press(page, "Done");
-  assert.deepEqual(await family.tree("/home/ann/"), ["/home/ann/hidden/a.jpg"]);
+  assert.deepEqual(await family.tree("/home/ann/"), ["/home/ann/hidden/walk/a.jpg"]);
   assert.deepEqual(await family.tree("/walk/"), ["/walk/b.jpg"]);
 });
 
@@ -110,8 +110,55 @@ test("a member without a private folder gets one, and hides a photo in it", asyn
   const page = await family.phoneOf("ben", t, "#/files/shore/");
   await tile(page, "shell.jpg").tap();
   for (const button of ["Hide", "Make my private folder", "Hide it"]) await press(page, button);
-  await page.getByRole("link", { name: "Open /home/ben/hidden/" }).waitFor();
+  await page.getByRole("link", { name: "Open /home/ben/hidden/shore/" }).waitFor();
   assert.deepEqual(await family.tree("/shore/"), []);
+});
+
+test("a hidden selection stays out when the roll is added again, until it is unhidden", async (t) => {
+  const { token } = await family.node.run<{ token: string }>("person", "add", "Cleo");
+  const page = await family.follow(t, `${family.node.address}/#token=${token}`, "#/files/roll/");
+  const roll = [1, 2].map((day): [string, Buffer] => [
+    `${day}.jpg`,
+    placeAt(`2015:01:0${day} 12:00:00`),
+  ]);
+  await choose(page, [...roll, ["1 (1).jpg", placeAt("2015:01:01 12:00:00")]], "Add photos");
+  await page.getByText("2 of 3 files added, 1 already there.").waitFor();
+  await tile(page, "2.jpg").waitFor();
+  for (const button of ["Select", "Select all", "Hide…", "Hide it", "Done"])
+    await press(page, button);
+  await goTo(page, "#/photos");
+  await choose(page, roll, "Add photos");
+  await page.getByText("Left out: you have it as /home/cleo/hidden/roll/2.jpg.").waitFor();
+  await page.getByText("0 of 2 files added, 2 left out.").waitFor();
+  assert.deepEqual(await family.tree("/roll/"), []);
+
+  await page.getByRole("link", { name: "Hidden photos" }).tap();
+  await tile(page, "1.jpg").tap();
+  await press(page, "Unhide");
+  await checkAccess(page, "unhiding");
+  await press(page, "Put it back");
+  await page.getByRole("link", { name: "Open /roll/" }).waitFor();
+  assert.deepEqual(await family.tree("/roll/"), ["/roll/1.jpg"]);
+});
+
+test("hiding takes the shared copies along, and a corrected day keeps the time", async (t) => {
+  for (const path of ["/dune/a.jpg", "/album/a.jpg"])
+    await family.put(path, placeAt("2014:01:01 09:30:00"));
+  const page = await family.phoneOf("ann", t, "#/files/dune/");
+  await page.locator(".grid", { hasText: /1 Jan(uary)? 2014/ }).waitFor();
+  for (const button of ["Select", "Select all", "Date…"]) await press(page, button);
+  await page.getByLabel("Taken on").fill("2013-05-06");
+  await press(page, "Save the date");
+  await page.locator(".grid", { hasText: /6 May 2013/ }).waitFor();
+  const { taken } = await family.node.run<{ taken: string }>("media", "date", "/dune/a.jpg");
+  assert.equal(taken, "2013-05-06T09:30:00");
+
+  await press(page, "Hide…");
+  await page.getByText("1 other copy is in a shared folder").waitFor();
+  await page.getByLabel("/photos/ann/hidden/").check();
+  await press(page, "Hide it");
+  await page.getByText("Hid 2 files").waitFor();
+  assert.deepEqual(await family.tree("/album/"), []);
 });
 
 test("a hidden photo whose name is taken gets a number", async (t) => {
@@ -119,7 +166,7 @@ test("a hidden photo whose name is taken gets a number", async (t) => {
   await family.put("/pond/twin.jpg", placeAt("2018:01:02 12:00:00"));
   await family.callAs("ann", "action:capsule.move.v1", {
     from: "/pond/twin.jpg",
-    to: "/photos/ann/hidden/twin.jpg",
+    to: "/photos/ann/hidden/lake/twin.jpg",
   });
   const page = await family.phoneOf("ann", t, "#/files/lake/");
   await tile(page, "twin.jpg").tap();
@@ -127,8 +174,8 @@ test("a hidden photo whose name is taken gets a number", async (t) => {
   await page.getByLabel("/photos/ann/hidden/").check();
   for (const button of ["Hide it", "Done"]) await press(page, button);
   assert.deepEqual(await family.tree("/photos/ann/hidden/"), [
-    "/photos/ann/hidden/twin-2.jpg",
-    "/photos/ann/hidden/twin.jpg",
+    "/photos/ann/hidden/lake/twin (2).jpg",
+    "/photos/ann/hidden/lake/twin.jpg",
   ]);
 });
 

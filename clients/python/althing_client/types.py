@@ -33,6 +33,17 @@ class Action(TypedDict):
     """The operation's name, such as `action:mqtt.publish.v1`."""
 
 
+class ActionFolderRemoveSnapshotV1RemoveInput(TypedDict):
+    """The snapshot to remove."""
+
+    folder: str
+    """The folder."""
+    name: str
+    """The name."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
+
+
 class ActionInput(TypedDict):
     """A call to an operation."""
 
@@ -791,13 +802,15 @@ class CameraPutInput(TypedDict):
     """A completed upload, which a camera folder may leave out."""
 
     again: NotRequired[bool]
-    """Store the file even if the camera folder has received it before."""
+    """Store the file even if it would be left out."""
     content_type: NotRequired[str | None]
     """The media type. Default: detected from the content, or else from the file extension."""
     if_revision: NotRequired[int | None]
     """Write only if the path is at this revision. Without it, a camera folder numbers a name that is taken."""
     metadata: NotRequired[dict[str, str]]
     """User-defined metadata to store with the file."""
+    once: NotRequired[bool]
+    """In any folder, leave a photo or video out if the caller has hidden, deleted or moved the same one."""
     path: str
     """The upload's destination path."""
     sign: NotRequired[bool]
@@ -1739,14 +1752,16 @@ class FolderListInput(TypedDict):
 
 
 class FolderRemoveInput(TypedDict):
-    """The snapshot to remove."""
+    """A folder to delete."""
 
-    folder: str
+    after: NotRequired[str | None]
+    """The `next` value of the previous call."""
+    path: str
     """The folder."""
-    name: str
-    """The name."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
+    up_to_revision: NotRequired[int | None]
+    """Keep the files that have a higher revision, for instance because they came after the person agreed."""
 
 
 class FolderScheduleInput(TypedDict):
@@ -1935,6 +1950,19 @@ class HeldInput(TypedDict):
     """The fence returned when the lease was acquired."""
     name: str
     """The name."""
+
+
+class HideInput(TypedDict):
+    """A file or a folder to hide."""
+
+    after: NotRequired[str | None]
+    """The `next` value of the previous call."""
+    folder: NotRequired[str | None]
+    """One of the caller's private folders. Default: the one in `/home`. What is private already stays in its own."""
+    path: str
+    """A file, or a folder with a trailing slash."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
 
 
 HistoryComparison: TypeAlias = Literal[
@@ -2828,7 +2856,7 @@ class Left(TypedDict):
 
 
 LeftOut: TypeAlias = Literal['present', 'removed']
-"""Why a camera folder did not store an upload."""
+"""Why an upload was not stored."""
 
 
 class LettersInput(TypedDict):
@@ -3302,7 +3330,7 @@ class MoveCheck(TypedDict):
 
 
 class MoveFailure(TypedDict):
-    """A file that could not be moved."""
+    """A file that could not be moved or deleted."""
 
     kind: str
     """The kind of the error, like `denied`."""
@@ -5191,10 +5219,14 @@ class SessionListInput(TypedDict):
 class SetDateInput(TypedDict):
     """A date correction for a picture or video."""
 
+    keep_time: NotRequired[bool]
+    """Take only the day from `taken`, if the file's time of day is known."""
     path: str
     """The file's path."""
     taken: NotRequired[str | None]
     """The capture date, such as `1965-06-01T14:30` or `1965-06-01` (noon). Omit it to undo the correction."""
+    utc_offset_minutes: NotRequired[int | None]
+    """The caller's UTC offset, for keeping a time that is known only in UTC."""
 
 
 class Setting(TypedDict):
@@ -6197,6 +6229,8 @@ class UndeleteInput(TypedDict):
 
     after: NotRequired[str | None]
     """The `next` value of the previous call."""
+    all: NotRequired[bool]
+    """For a folder, also restore what it had lost before it was deleted, and the old versions of renamed files."""
     path: str
     """A file or a folder."""
     replace: NotRequired[bool]
@@ -6211,6 +6245,17 @@ class UndeleteInput(TypedDict):
     """Restore only the version of `path` with this UUID prefix."""
     widen: NotRequired[bool]
     """For a folder, also restore the files that have become private, so that its readers see them again."""
+
+
+class UnhideInput(TypedDict):
+    """A hidden file or folder."""
+
+    after: NotRequired[str | None]
+    """The `next` value of the previous call."""
+    path: str
+    """Its path in the hidden folder. That of a folder ends with a slash."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
 
 
 class UninviteInput(TypedDict):
@@ -7240,9 +7285,9 @@ class Delivered(TypedDict):
     index: NotRequired[int | None]
     """Index of the entry that made the change."""
     left_out: NotRequired[LeftOut | None]
-    """Set if a camera folder did not store the upload, because it has received it before."""
+    """Set if the upload was not stored, because the realm has received it before."""
     path: NotRequired[str | None]
-    """Where the file is, if a camera folder has it under another name than the requested one."""
+    """Where the file is, if that is not the requested path."""
     unsigned: NotRequired[Unsigned | None]
     """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
@@ -7511,6 +7556,25 @@ class GrantsInput(TypedDict):
     """The grants."""
     name: str
     """The name of the extension."""
+
+
+class HideStep(TypedDict):
+    """One transaction of hiding or unhiding."""
+
+    bytes: int
+    """Their total size."""
+    failures: list[MoveFailure]
+    """The files of a folder that stay, for example because the new policy rejects them."""
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    next: NotRequired[str | None]
+    """Set if more work may remain. Pass it as `after` in the next call."""
+    paths: list[str]
+    """The old paths of the moved files, including those that follow a photo."""
+    to: str
+    """The new path of the file or folder. A file gets a number if its name is taken there."""
+    unsigned: NotRequired[Unsigned | None]
+    """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
 
 class HookList(TypedDict):
@@ -7952,6 +8016,8 @@ class MediaItem(TypedDict):
     """The camera's make and model."""
     capsule: Capsule
     """The file."""
+    day_only: NotRequired[bool]
+    """Whether the time of day in `taken` is only a guess or a placeholder."""
     kind: MediaKind
     """The media kind."""
     pending: bool
@@ -8050,7 +8116,7 @@ class MoveInput(TypedDict):
 
 
 class MoveStep(TypedDict):
-    """One transaction of a move."""
+    """One transaction of a move, or of moving a folder to the trash."""
 
     bytes: int
     """Their total size."""
@@ -8542,6 +8608,8 @@ class TrashStep(TypedDict):
     """Total size of the restored or deleted files."""
     capsules: int
     """Files that were restored or permanently deleted."""
+    earlier: NotRequired[int]
+    """Files that were not restored because they had left the folder before it was deleted. `all` restores them too."""
     earlier_paths: NotRequired[list[str]]
     """The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`."""
     exposed: NotRequired[list[str]]
@@ -9686,8 +9754,10 @@ ActionExtensionRollbackV1Input = ExtensionRollbackInput
 ActionExtensionRollbackV1Output = Extension
 ActionExtensionStageV1Input = ExtensionStageInput
 ActionExtensionStageV1Output = Extension
-ActionFolderRemoveSnapshotV1Input = FolderRemoveInput
+ActionFolderRemoveSnapshotV1Input = ActionFolderRemoveSnapshotV1RemoveInput
 ActionFolderRemoveSnapshotV1Output = Concluded
+ActionFolderRemoveV1Input = FolderRemoveInput
+ActionFolderRemoveV1Output = MoveStep
 ActionFolderScheduleSnapshotsV1Input = FolderScheduleInput
 ActionFolderScheduleSnapshotsV1Output = Concluded
 ActionFolderSnapshotV1Input = FolderTakeInput
@@ -9898,6 +9968,8 @@ ActionVdfsCreateEntryV1Input = CreateInput
 ActionVdfsCreateEntryV1Output = VdfsChanged
 ActionVdfsDeleteEntryV1Input = EntryInput
 ActionVdfsDeleteEntryV1Output = VdfsChanged
+ActionVdfsHideV1Input = HideInput
+ActionVdfsHideV1Output = HideStep
 ActionVdfsIndexEntriesV1Input = IndexInput
 ActionVdfsIndexEntriesV1Output = Indexed
 ActionVdfsMoveEntryV1Input = MoveInput
@@ -9908,6 +9980,8 @@ ActionVdfsReadPapersV1Input = ReadPapersInput
 ActionVdfsReadPapersV1Output = PapersRead
 ActionVdfsSetEmbeddingsV1Input = VdfsSetInput
 ActionVdfsSetEmbeddingsV1Output = Embedded
+ActionVdfsUnhideV1Input = UnhideInput
+ActionVdfsUnhideV1Output = HideStep
 ActionVdfsUpdateMetadataV1Input = UpdateInput
 ActionVdfsUpdateMetadataV1Output = VdfsChanged
 ActionVdfsWriteSidecarV1Input = WriteInput

@@ -327,6 +327,11 @@ export interface Operations {
     input: components["schemas"]["ActionExtensionStageV1Input"];
     output: components["schemas"]["ActionExtensionStageV1Output"];
   };
+  /** Moves a folder to the trash, one transaction a call. Also requires sys/list. Requires the grant sys/delete at the path that the input gives (path). */
+  "action:folder.remove.v1": {
+    input: components["schemas"]["ActionFolderRemoveV1Input"];
+    output: components["schemas"]["ActionFolderRemoveV1Output"];
+  };
   /** Removes a snapshot of a folder, and the old versions that only this snapshot keeps. Requires the grant sys/put at /.althing. */
   "action:folder.remove_snapshot.v1": {
     input: components["schemas"]["ActionFolderRemoveSnapshotV1Input"];
@@ -857,6 +862,11 @@ export interface Operations {
     input: components["schemas"]["ActionVdfsDeleteEntryV1Input"];
     output: components["schemas"]["ActionVdfsDeleteEntryV1Output"];
   };
+  /** Moves a file or a folder into the hidden folder of the caller, one transaction a call. Requires the grant sys/get, put and delete at the path that the input gives (path). */
+  "action:vdfs.hide.v1": {
+    input: components["schemas"]["ActionVdfsHideV1Input"];
+    output: components["schemas"]["ActionVdfsHideV1Output"];
+  };
   /** Computes embeddings for new and changed files below a folder, a page at a time. Requires the grant sys/get, list and put at the path that the input gives (path). */
   "action:vdfs.index_entries.v1": {
     input: components["schemas"]["ActionVdfsIndexEntriesV1Input"];
@@ -881,6 +891,11 @@ export interface Operations {
   "action:vdfs.set_embeddings.v1": {
     input: components["schemas"]["ActionVdfsSetEmbeddingsV1Input"];
     output: components["schemas"]["ActionVdfsSetEmbeddingsV1Output"];
+  };
+  /** Puts a hidden file or folder back where it was, one transaction a call. Others then see it again. Requires the grant sys/get, put and delete at the path that the input gives (path). */
+  "action:vdfs.unhide.v1": {
+    input: components["schemas"]["ActionVdfsUnhideV1Input"];
+    output: components["schemas"]["ActionVdfsUnhideV1Output"];
   };
   /** Sets and removes fields in one namespace of an entry's metadata. Requires the grant sys/get and put at the path that the input gives (entry). */
   "action:vdfs.update_metadata.v1": {
@@ -1724,8 +1739,22 @@ export interface components {
         ActionExtensionRollbackV1Output: components["schemas"]["Extension"];
         ActionExtensionStageV1Input: components["schemas"]["ExtensionStageInput"];
         ActionExtensionStageV1Output: components["schemas"]["Extension"];
-        ActionFolderRemoveSnapshotV1Input: components["schemas"]["FolderRemoveInput"];
+        ActionFolderRemoveSnapshotV1Input: components["schemas"]["ActionFolderRemoveSnapshotV1RemoveInput"];
         ActionFolderRemoveSnapshotV1Output: components["schemas"]["Concluded"];
+        /** @description The snapshot to remove. */
+        ActionFolderRemoveSnapshotV1RemoveInput: {
+            /** @description The folder. */
+            folder: string;
+            /** @description The name. */
+            name: string;
+            /**
+             * @description Return the transaction for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        ActionFolderRemoveV1Input: components["schemas"]["FolderRemoveInput"];
+        ActionFolderRemoveV1Output: components["schemas"]["MoveStep"];
         ActionFolderScheduleSnapshotsV1Input: components["schemas"]["FolderScheduleInput"];
         ActionFolderScheduleSnapshotsV1Output: components["schemas"]["Concluded"];
         ActionFolderSnapshotV1Input: components["schemas"]["FolderTakeInput"];
@@ -1945,6 +1974,8 @@ export interface components {
         ActionVdfsCreateEntryV1Output: components["schemas"]["VdfsChanged"];
         ActionVdfsDeleteEntryV1Input: components["schemas"]["EntryInput"];
         ActionVdfsDeleteEntryV1Output: components["schemas"]["VdfsChanged"];
+        ActionVdfsHideV1Input: components["schemas"]["HideInput"];
+        ActionVdfsHideV1Output: components["schemas"]["HideStep"];
         ActionVdfsIndexEntriesV1Input: components["schemas"]["IndexInput"];
         ActionVdfsIndexEntriesV1Output: components["schemas"]["Indexed"];
         /** @description An entry whose content was not read. If the caller may write the entry, its name and metadata are indexed. */
@@ -1962,6 +1993,8 @@ export interface components {
         ActionVdfsReadPapersV1Output: components["schemas"]["PapersRead"];
         ActionVdfsSetEmbeddingsV1Input: components["schemas"]["VdfsSetInput"];
         ActionVdfsSetEmbeddingsV1Output: components["schemas"]["Embedded"];
+        ActionVdfsUnhideV1Input: components["schemas"]["UnhideInput"];
+        ActionVdfsUnhideV1Output: components["schemas"]["HideStep"];
         ActionVdfsUpdateMetadataV1Input: components["schemas"]["UpdateInput"];
         ActionVdfsUpdateMetadataV1Output: components["schemas"]["VdfsChanged"];
         ActionVdfsWriteSidecarV1Input: components["schemas"]["WriteInput"];
@@ -3015,7 +3048,7 @@ export interface components {
         /** @description A completed upload, which a camera folder may leave out. */
         CameraPutInput: {
             /**
-             * @description Store the file even if the camera folder has received it before.
+             * @description Store the file even if it would be left out.
              * @default false
              */
             again?: boolean;
@@ -3030,6 +3063,8 @@ export interface components {
             metadata?: {
                 [key: string]: string;
             };
+            /** @description In any folder, leave a photo or video out if the caller has hidden, deleted or moved the same one. */
+            once?: boolean;
             /** @description The upload's destination path. */
             path: string;
             /**
@@ -3720,9 +3755,9 @@ export interface components {
         Delivered: {
             /** @description Index of the entry that made the change. */
             index?: number | null;
-            /** @description Set if a camera folder did not store the upload, because it has received it before. */
+            /** @description Set if the upload was not stored, because the realm has received it before. */
             left_out?: components["schemas"]["LeftOut"] | null;
-            /** @description Where the file is, if a camera folder has it under another name than the requested one. */
+            /** @description Where the file is, if that is not the requested path. */
             path?: string | null;
             /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
@@ -4518,17 +4553,19 @@ export interface components {
              */
             path?: string;
         };
-        /** @description The snapshot to remove. */
+        /** @description A folder to delete. */
         FolderRemoveInput: {
+            /** @description The `next` value of the previous call. */
+            after?: string | null;
             /** @description The folder. */
-            folder: string;
-            /** @description The name. */
-            name: string;
+            path: string;
             /**
              * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
+            /** @description Keep the files that have a higher revision, for instance because they came after the person agreed. */
+            up_to_revision?: number | null;
         };
         /** @description A folder's snapshot schedule. */
         FolderScheduleInput: {
@@ -4761,6 +4798,37 @@ export interface components {
             fence: number;
             /** @description The name. */
             name: string;
+        };
+        /** @description A file or a folder to hide. */
+        HideInput: {
+            /** @description The `next` value of the previous call. */
+            after?: string | null;
+            /** @description One of the caller's private folders. Default: the one in `/home`. What is private already stays in its own. */
+            folder?: string | null;
+            /** @description A file, or a folder with a trailing slash. */
+            path: string;
+            /**
+             * @description Return the transaction for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /** @description One transaction of hiding or unhiding. */
+        HideStep: {
+            /** @description Their total size. */
+            bytes: number;
+            /** @description The files of a folder that stay, for example because the new policy rejects them. */
+            failures: components["schemas"]["MoveFailure"][];
+            /** @description Index of the entry that made the change. */
+            index?: number | null;
+            /** @description Set if more work may remain. Pass it as `after` in the next call. */
+            next?: string | null;
+            /** @description The old paths of the moved files, including those that follow a photo. */
+            paths: string[];
+            /** @description The new path of the file or folder. A file gets a number if its name is taken there. */
+            to: string;
+            /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
+            unsigned?: components["schemas"]["Unsigned"] | null;
         };
         /**
          * @description How a member's history compares with that of the reporting member.
@@ -5901,7 +5969,7 @@ export interface components {
             /** @description Index of the entry that ended the membership; absent when the node lost contact before it learned the index. */
             index?: number | null;
         };
-        /** @description Why a camera folder did not store an upload. */
+        /** @description Why an upload was not stored. */
         LeftOut: "present" | "removed";
         /** @description A page of dead letters. */
         Letters: {
@@ -6395,6 +6463,8 @@ export interface components {
             camera?: string | null;
             /** @description The file. */
             capsule: components["schemas"]["Capsule"];
+            /** @description Whether the time of day in `taken` is only a guess or a placeholder. */
+            day_only?: boolean;
             /** @description The media kind. */
             kind: components["schemas"]["MediaKind"];
             /** @description Whether date extraction is still pending, so that `taken` may change. */
@@ -6654,7 +6724,7 @@ export interface components {
             /** @description The first 100 new paths that exist already, or that two files would get. */
             taken: string[];
         };
-        /** @description A file that could not be moved. */
+        /** @description A file that could not be moved or deleted. */
         MoveFailure: {
             /** @description The kind of the error, like `denied`. */
             kind: string;
@@ -6720,7 +6790,7 @@ export interface components {
             /** @description The new path. */
             to: string;
         };
-        /** @description One transaction of a move. */
+        /** @description One transaction of a move, or of moving a folder to the trash. */
         MoveStep: {
             /** @description Their total size. */
             bytes: number;
@@ -9260,10 +9330,14 @@ export interface components {
         };
         /** @description A date correction for a picture or video. */
         SetDateInput: {
+            /** @description Take only the day from `taken`, if the file's time of day is known. */
+            keep_time?: boolean;
             /** @description The file's path. */
             path: string;
             /** @description The capture date, such as `1965-06-01T14:30` or `1965-06-01` (noon). Omit it to undo the correction. */
             taken?: string | null;
+            /** @description The caller's UTC offset, for keeping a time that is known only in UTC. */
+            utc_offset_minutes?: number | null;
         };
         /** @description A setting of one node, as it will be at the next start. */
         Setting: {
@@ -10577,6 +10651,8 @@ export interface components {
             bytes: number;
             /** @description Files that were restored or permanently deleted. */
             capsules: number;
+            /** @description Files that were not restored because they had left the folder before it was deleted. `all` restores them too. */
+            earlier?: number;
             /** @description The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`. */
             earlier_paths?: string[];
             /** @description Those of `paths` whose files had become private, and that others now see again. */
@@ -10720,6 +10796,8 @@ export interface components {
         UndeleteInput: {
             /** @description The `next` value of the previous call. */
             after?: string | null;
+            /** @description For a folder, also restore what it had lost before it was deleted, and the old versions of renamed files. */
+            all?: boolean;
             /** @description A file or a folder. */
             path: string;
             /**
@@ -10740,6 +10818,18 @@ export interface components {
             version?: string | null;
             /** @description For a folder, also restore the files that have become private, so that its readers see them again. */
             widen?: boolean;
+        };
+        /** @description A hidden file or folder. */
+        UnhideInput: {
+            /** @description The `next` value of the previous call. */
+            after?: string | null;
+            /** @description Its path in the hidden folder. That of a folder ends with a slash. */
+            path: string;
+            /**
+             * @description Return the transaction for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
         };
         /** @description Identifies an invitation. */
         UninviteInput: {

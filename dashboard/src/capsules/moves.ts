@@ -6,11 +6,9 @@ import { change } from "../send.ts";
 import type { Step } from "./batch.ts";
 import type { Choice } from "./choice.ts";
 import { PAGE_ITEMS } from "./listing.ts";
-import { folderOf, marked } from "./path.ts";
+import { folderOf } from "./path.ts";
 
 const NAMED_MAX = 5;
-/** Each numbered name that is tried costs a request. */
-const NUMBER_MAX = 100;
 
 type Check = Output<"query:vdfs.check_move.v1">;
 
@@ -50,16 +48,6 @@ export async function planMoves({ folder, files }: Choice, target: string): Prom
   return planFiles(files.map(({ path }) => moveInto(target, path)));
 }
 
-/** Moves the files of one photo into `target`. If a name is taken, all get the same number, and so stay a pair. */
-export async function planWithFreeName({ files = [] }: Choice, target: string): Promise<Plan> {
-  const moves = files.map(({ path }) => moveInto(target, path));
-  let plan = await planFiles(moves);
-  for (let number = 2; number <= NUMBER_MAX && takenIn(plan).length > 0; number += 1) {
-    plan = await planFiles(moves.map(({ path, to }) => ({ path, to: marked(to, String(number)) })));
-  }
-  return plan;
-}
-
 function takenIn({ checks }: Plan): string[] {
   return checks.flatMap((check) => check.taken);
 }
@@ -96,18 +84,24 @@ export function objectionTo(plan: Plan, target: string): Error | null {
   return exposure !== null || merges ? new NeedsConsent(target, exposure, merges) : null;
 }
 
-export async function* stepsOf(
-  { path, to }: Move,
-  { widen }: { widen: boolean },
+type NodeStep = Output<"action:vdfs.move_files.v1">;
+
+export function stepsOf({ path, to }: Move, { widen }: { widen: boolean }): AsyncGenerator<Step> {
+  return steps((after) => change("action:vdfs.move_files.v1", { from: path, to, widen, after }));
+}
+
+/** A file takes one step, in which others may follow it. */
+export function stepsOfFile(step: Promise<NodeStep>): AsyncGenerator<Step> {
+  return steps(() => step);
+}
+
+/** Calls `ask` with each step's cursor, until the node has no more. */
+export async function* steps(
+  ask: (after: string | null) => Promise<NodeStep>,
 ): AsyncGenerator<Step> {
   let after: string | null = null;
   do {
-    const step: Output<"action:vdfs.move_files.v1"> = await change("action:vdfs.move_files.v1", {
-      from: path,
-      to,
-      widen,
-      after,
-    });
+    const step: NodeStep = await ask(after);
     const failures = step.failures.map((it) => ({ path: it.path, error: new Error(it.message) }));
     yield { done: step.paths, failures };
     after = step.next ?? null;

@@ -16,6 +16,11 @@ export function foldersAbove(path: string): string[] {
   return [...path.slice(0, -1).matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
 }
 
+/** The folder directly in `folder` that leads to `path`. */
+export function subfolderOf(folder: string, path: string): string {
+  return path.slice(0, path.indexOf("/", folder.length) + 1);
+}
+
 /** The deepest folder that holds all `paths`. Null if there are none. */
 export function commonFolder(paths: string[]): string | null {
   const holdsAll = (folder: string) => paths.every((path) => path.startsWith(folder));

@@ -13,6 +13,8 @@ interface MediaFile extends Picture {
 
 export interface Photo extends MediaFile {
   ms: number;
+  /** Whether the time of day in `ms` means nothing. */
+  isDayOnly: boolean;
   /** The make and the model. */
   camera: string | null;
   /** If the date is a guess, its source in words. */
@@ -34,6 +36,7 @@ export function photoOf({
   const photo: Photo = {
     ...fileOf(item),
     ms,
+    isDayOnly: item.day_only === true,
     camera: item.camera ?? null,
     guessedFrom: guessedFrom(item),
     copies,

@@ -23,7 +23,9 @@ export class Transfer {
   path: string;
   /** Why the file was not stored. If it is `present`, it is at `path`. */
   leftOut: Delivered["left_out"] = null;
-  /** Whether to store the file even if its camera folder has received it before. */
+  /** Where a file that was left out has gone. */
+  elsewhere: string | null = null;
+  /** Whether to store the file even if it was hidden, deleted or moved before. */
   again = false;
   private isCompared = false;
   /** Bytes that the node has. */
@@ -67,10 +69,16 @@ export class Transfer {
       content_type: type,
       metadata: { ...times, [UPLOAD]: this.name },
       if_revision: 0,
+      once: true,
       again: this.again,
     });
     this.leftOut = delivered.left_out;
+    if (this.leftOut === "removed") {
+      this.elsewhere = delivered.path ?? null;
+      return;
+    }
     this.path = delivered.path ?? this.path;
+    if (!this.leftOut) this.twins.add(this.file, this.path);
   }
 
   private async compare(signal: AbortSignal): Promise<void> {

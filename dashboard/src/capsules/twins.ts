@@ -14,18 +14,30 @@ const PIECE_BYTES = 1 << 20;
 
 export type Twin = Pick<Capsule, "path" | "hash">;
 
-/** The files that a folder had when the first of some uploads began. */
+/** The files that a folder had when the first of some uploads began, and those that they have added. */
 export class Twins {
   private bySize: Map<number, Twin[]> | null = null;
 
+  /** By size. These are hashed only if another upload has their size. */
+  private readonly added = new Map<number, { path: string; file: File }[]>();
+
   constructor(private readonly folder: string) {}
+
+  add(file: File, path: string): void {
+    this.added.set(file.size, [...(this.added.get(file.size) ?? []), { path, file }]);
+  }
 
   /** Phones rename photos, so any name counts for those. Another file must also have its name. */
   async of(file: File, signal: AbortSignal): Promise<Twin | undefined> {
     this.bySize ??= await this.list();
+    const alike = this.bySize.get(file.size) ?? [];
+    for (const { path, file: earlier } of this.added.get(file.size) ?? [])
+      alike.push({ path, hash: await hashOf(earlier, signal) });
+    this.added.delete(file.size);
+    this.bySize.set(file.size, alike);
     const wanted = this.folder + file.name;
     const isPhoto = isMedia({ path: wanted, content_type: file.type });
-    const candidates = (this.bySize.get(file.size) ?? []).filter(
+    const candidates = alike.filter(
       ({ path }) => isPhoto || path === wanted || isMarked(path, wanted),
     );
     if (candidates.length === 0) return undefined;

@@ -52,7 +52,7 @@ export function retry(upload: Upload): void {
   void work();
 }
 
-/** Stores a file that its camera folder has left out. */
+/** Stores a file that the node has left out. */
 export function addAgain(upload: Upload): void {
   upload.transfer.again = true;
   upload.transfer.leftOut = null;

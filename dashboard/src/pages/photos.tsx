@@ -4,6 +4,7 @@ import { useSelection } from "../capsules/selection.ts";
 import { Picker, ROLL, useIntake } from "../components/capsules/add-files.tsx";
 import { CameraOffer } from "../components/capsules/camera-offer.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
+import { HiddenLinks } from "../components/capsules/hidden-links.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
 import { lazy } from "../components/lazy.tsx";
 import { SharedNote } from "../components/people/shared-note.tsx";
@@ -44,6 +45,7 @@ export function PhotosPage() {
   return (
     <Frame title="Photos" path="/" beside={buttons}>
       {writes && <SharedNote folder={inbox} />}
+      <HiddenLinks />
       {refusal}
       <UploadList />
       <CameraOffer folder={inbox} />

@@ -28,7 +28,9 @@ export function TrashPage({ folder }: { folder: string }) {
   const { sending, send } = useSender();
   const [isAsking, setAsking] = useState(false);
   const [progress, setProgress] = useState("");
-  const run = async ({ operation, did, left }: typeof UNDELETE | typeof EMPTY) => {
+  const [hasEarlier, setEarlier] = useState(false);
+  const run = async ({ operation, did, left }: typeof UNDELETE | typeof EMPTY, all = false) => {
+    setEarlier(false);
     setAsking(false);
     setProgress("");
     let done = 0;
@@ -36,11 +38,16 @@ export function TrashPage({ folder }: { folder: string }) {
     let hidden = 0;
     let after: string | null = null;
     do {
-      const step: TrashStep | null = await send(operation, { path: folder, after });
+      const step: TrashStep | null = await send(operation, {
+        path: folder,
+        after,
+        ...(all && { all }),
+      });
       if (step === null) return;
       done += step.capsules;
       skipped += step.skipped;
       hidden += step.hidden ?? 0;
+      if (step.earlier) setEarlier(true);
       after = step.next ?? null;
       const rest = skipped > 0 ? ` ${count(skipped, "file")} ${left}.` : "";
       const withheld = hidden > 0 ? ` Left ${count(hidden, "file")} in the trash, ${HIDDEN}` : "";
@@ -54,15 +61,26 @@ export function TrashPage({ folder }: { folder: string }) {
     <Frame title="Trash" path={`${folder}trash`}>
       <div aria-live="polite">
         {progress && <p class="lead">{progress}</p>}
+        {hasEarlier && !isBusy && (
+          <p>
+            Files that had been deleted or renamed earlier stay in the trash.{" "}
+            <button type="button" class="quiet" onClick={() => run(UNDELETE, true)}>
+              Restore those too
+            </button>
+          </p>
+        )}
         <Failure sending={sending} />
       </div>
       <Versions path={folder}>
         <div class="buttons">
-          <Allowed to="put" at={folder}>
-            <button type="button" disabled={isBusy} onClick={() => run(UNDELETE)}>
-              Restore all deleted files
-            </button>
-          </Allowed>
+          {/* One press must not bring back all that the house has deleted in a month. */}
+          {folder !== "/" && (
+            <Allowed to="put" at={folder}>
+              <button type="button" disabled={isBusy} onClick={() => run(UNDELETE)}>
+                Restore all deleted files
+              </button>
+            </Allowed>
+          )}
           <Allowed to="put" at={SETTINGS}>
             <button
               type="button"

@@ -12,7 +12,7 @@ use crate::{
     native::{Call, Guests},
     semantics, sessions,
 };
-use althing_protocol::{Batch, Error, Result, entry_seed, limits, v1};
+use althing_protocol::{Batch, Error, PublicKey, Result, entry_seed, limits, v1};
 use althing_state::{Scope, View, Writes};
 use prost::Message;
 use std::{mem, sync::Arc};
@@ -81,6 +81,8 @@ pub(crate) struct EntryRun<'a> {
     table: Arc<GrantTable>,
     /// Whether the entry has the field `semantics`.
     may_switch: bool,
+    /// The person for whom the entry is signed.
+    person: Option<PublicKey>,
     prepared: Option<&'a v1::Prepared>,
     scope: Option<Scope>,
     /// Writes of sessions and decided outcomes. They bypass the scope, so an outcome is recorded even if instructions
@@ -115,6 +117,7 @@ impl<'a> EntryRun<'a> {
             semantics: table.semantics(),
             table,
             may_switch: false,
+            person: None,
             prepared: match &at.entry.kind {
                 Some(v1::entry::Kind::Signed(signed)) => signed.prepared.as_ref(),
                 _ => None,
@@ -140,7 +143,7 @@ impl<'a> EntryRun<'a> {
             // Checkpoints are verified by the `realm` crate.
             Some(v1::entry::Kind::Checkpoint(_)) | None => {}
         }
-        let dropped = Dropped::of(&scope, self.timestamp_us);
+        let dropped = Dropped::of(&scope, self.timestamp_us, self.person);
         let mut writes = scope.into_writes();
         writes.merge(mem::take(&mut self.session_writes));
         let result = v1::Result { outcomes, writes: writes.digest().0.to_vec() };
@@ -168,6 +171,7 @@ impl<'a> EntryRun<'a> {
             Ok(batch) => batch,
             Err(error) => return Ok(vec![self.failed(&error)]),
         };
+        self.person = Some(self.table.person_of(&batch.author));
         let mut session = match sessions::find(self.scope()?, &batch.author, batch.session)? {
             Ok(session) => session,
             Err(error) => return Ok(vec![self.failed(&error); batch.instructions.len()]),

@@ -1,7 +1,7 @@
 //! Lists pictures and videos by path, and shows and corrects their dates.
 
 use crate::{Media, Period, clutter::is_clutter, item::MediaItem};
-use althing_capsules::{FolderPath, Selection, limits::PAGE_ITEMS_MAX};
+use althing_capsules::{Capsule, FolderPath, Selection, limits::PAGE_ITEMS_MAX};
 use althing_models_wire::Moment;
 use althing_operations::Context;
 use althing_protocol::{Error, Result, limits::within};
@@ -114,13 +114,19 @@ pub(crate) async fn show(
 }
 
 /// A date correction for a picture or video.
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetDateInput {
     /// The file's path.
     pub path: String,
     /// The capture date, such as `1965-06-01T14:30` or `1965-06-01` (noon). Omit it to undo the correction.
     pub taken: Option<String>,
+    /// Take only the day from `taken`, if the file's time of day is known.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keep_time: bool,
+    /// The caller's UTC offset, for keeping a time that is known only in UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub utc_offset_minutes: Option<i16>,
 }
 
 pub(crate) async fn set_date(
@@ -138,10 +144,15 @@ pub(crate) async fn set_date(
     let context = Context { read: Freshness::Linearizable, ..context };
     let current =
         || show(Arc::clone(&media), context.clone(), MediaShowInput { path: input.path.clone() });
-    let file = current().await?.capsule;
-    media
-        .capsules
-        .correct_date(&context, &file.path, file.revision, taken.map(String::from))
-        .await?;
+    let item = current().await?;
+    let offset = TimeDelta::minutes(input.utc_offset_minutes.unwrap_or_default().into());
+    let taken = match taken {
+        Some(day) if input.keep_time && !item.day_only => Some(Moment::Local(
+            day.on_clock(offset).date().and_time(item.taken.on_clock(offset).time()),
+        )),
+        taken => taken,
+    };
+    let Capsule { path, revision, .. } = item.capsule;
+    media.capsules.correct_date(&context, &path, revision, taken.map(String::from)).await?;
     current().await
 }

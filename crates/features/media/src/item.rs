@@ -9,13 +9,14 @@ use althing_models_wire::Moment;
 use althing_operations::Context;
 use althing_protocol::Result;
 use althing_realm::View;
-use chrono::{DateTime, TimeDelta, Utc};
+use chrono::{DateTime, TimeDelta, Timelike, Utc};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// The metadata field in which an uploader may send the capture date.
 const TAKEN: &str = "taken";
+const NOON_SECONDS: u32 = 12 * 60 * 60;
 
 /// A picture or a video.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -32,6 +33,9 @@ pub struct MediaItem {
     /// A more exact source than `taken_from`, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_detail: Option<DateDetail>,
+    /// Whether the time of day in `taken` is only a guess or a placeholder.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub day_only: bool,
     /// The camera's make and model.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub camera: Option<String>,
@@ -89,6 +93,7 @@ impl MediaItem {
             taken: taken.moment,
             taken_from: taken.source,
             taken_detail: taken.detail,
+            day_only: taken.is_day_only(),
             camera: dates.capture.camera_name,
             pending,
         }))
@@ -125,6 +130,17 @@ impl Taken {
         candidates
             .into_iter()
             .find_map(|(moment, source, detail)| Some(Self { moment: moment?, source, detail }))
+    }
+
+    /// A day without a time is stored as its noon, which a camera's clock can also show.
+    fn is_day_only(&self) -> bool {
+        match self.source {
+            DateSource::Camera | DateSource::Takeout => false,
+            DateSource::FileTime | DateSource::UploadTime => true,
+            DateSource::Person | DateSource::Uploader => {
+                matches!(self.moment, Moment::Local(time) if time.num_seconds_from_midnight() == NOON_SECONDS)
+            }
+        }
     }
 
     fn guessed(file: &Capsule) -> Self {

@@ -129,7 +129,8 @@ impl Write {
         again: bool,
     ) -> Answer<Delivered> {
         let sender = Sender::SyncClient { device: None, spelled: self.place.sent.clone() };
-        let delivery = Delivery { sender, again, if_revision: self.revision, client_signs: false };
+        let delivery =
+            Delivery { sender, again, if_revision: self.revision, ..Delivery::default() };
         let delivered = call.capsules.deliver(&call.context, change, delivery).await;
         let delivered = camera::noting_failure(call, &self.place, delivered).await;
         self.explain(call, delivered).await

@@ -157,7 +157,7 @@ pub(crate) async fn guard_delete(call: &Call, place: &Place) -> Answer<()> {
         return Ok(());
     }
     // Check delete permission first, so that the error leaks nothing to unauthorised callers.
-    drop(call.capsules.remove(&call.context, &place.path).await?);
+    drop(call.capsules.unlink(&call.context, &place.path).await?);
     let reason = "the copy just made has only the transformed file; move or delete the original";
     Err(refusal(&place.path, reason))
 }

@@ -46,11 +46,7 @@ pub(crate) async fn remove(
     if let Some(change) = removal {
         copy::guard_delete(call, &write.place).await?;
         let revision = spellings::guard_delete(call, &write.place).await?;
-        let mut change = change.expect(&write.place.path, revision);
-        let moving = capsules.move_ended_by_delete(context, &write.place.path).await?;
-        if let Some(file) = &moving {
-            change = file.with_companions(change).await?.change;
-        }
+        let change = change.expect(&write.place.path, revision);
         removed = Some(write.commit(call, change).await?);
     }
     Ok(capsules.mark_deleted(context, &write.place.path, removed).await?)

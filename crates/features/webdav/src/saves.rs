@@ -111,7 +111,7 @@ pub(crate) async fn move_file(
 async fn publish(drive: &Drive, route: &Route, replace: bool, editor: &Editor<'_>) -> Result<()> {
     let Drive { capsules, tree, context } = drive;
     let Route { from, to } = route;
-    let removal = capsules.remove(context, from).await?;
+    let removal = capsules.unlink(context, from).await?;
     let returned = bring_back(drive, to, Successor::Draft(from.clone())).await?;
     let path = to.clone();
     let present = capsules.inspect(Freshness::Local, move |it, view| it.find(view, &path)).await?;
@@ -132,11 +132,7 @@ async fn publish(drive: &Drive, route: &Route, replace: bool, editor: &Editor<'_
 /// Deletes a file. Its record tells the trash whether it is litter.
 pub(crate) async fn delete_file(drive: &Drive, path: &str, revision: Option<u64>) -> Result<()> {
     let Drive { capsules, context, .. } = drive;
-    let mut change = capsules.remove(context, path).await?.expect(path, revision);
-    let moving = capsules.move_ended_by_delete(context, path).await?;
-    if let Some(file) = &moving {
-        change = file.with_companions(change).await?.change;
-    }
+    let change = capsules.remove(context, path).await?.expect(path, revision);
     capsules.commit(context, change).await.map(drop)
 }
 

@@ -1,5 +1,7 @@
 //! The operations that Rust code calls, with their inputs and outputs.
 
+use crate::{DeleteInput, moves::MoveStep};
+
 pub use crate::operations::{
     bytes::{Piece, ReadInput},
     camera::{
@@ -66,6 +68,8 @@ pub const CAPSULE_COPY: Op<CopyInput, Concluded> = Op::new("action:capsule.copy.
 pub const CAPSULE_MOVE: Op<CopyInput, Concluded> = Op::new("action:capsule.move.v1");
 /// Removes one path of a capsule.
 pub const CAPSULE_REMOVE: Op<RemoveInput, Concluded> = Op::new("action:capsule.remove.v1");
+/// Moves a folder to the trash.
+pub const FOLDER_REMOVE: Op<DeleteInput, MoveStep> = Op::new("action:folder.remove.v1");
 /// Completes a change that the client has signed.
 pub const CAPSULE_CONFIRM: Op<ConfirmInput, Nothing> = Op::new("action:capsule.confirm.v1");
 /// Explains where a capsule is stored, and why.

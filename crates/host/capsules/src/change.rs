@@ -5,6 +5,7 @@ use crate::{
     limits::{IDLE_MAX, UNSIGNED_MAX},
     maintenance::passed_over,
     mount,
+    moves::Turn,
     put::Target,
     share::Move,
     store::Hold,
@@ -36,6 +37,8 @@ pub struct Change {
     pub(crate) sent_bytes: Option<u64>,
     /// The moves that this change performs, which shared links follow.
     pub(crate) moves: Vec<Move>,
+    /// The caller's turns, which the change keeps until it is committed.
+    pub(crate) turns: Vec<Turn>,
 }
 
 impl Change {
@@ -60,6 +63,7 @@ impl Change {
         self.txn.writes.extend(later.txn.writes);
         self.holds.extend(later.holds);
         self.moves.extend(later.moves);
+        self.turns.extend(later.turns);
         self
     }
 
@@ -122,7 +126,9 @@ impl Change {
 pub(crate) struct Pending(Mutex<HashMap<String, (Instant, Change)>>);
 
 impl Pending {
-    fn add(&self, change: Change) -> Result<String> {
+    fn add(&self, mut change: Change) -> Result<String> {
+        // It may never be committed, and the caller's other requests must not wait for that.
+        change.turns.clear();
         let mut all = self.0.lock();
         if all.len() >= UNSIGNED_MAX {
             return Err(Error::exhausted(format!(

@@ -1,7 +1,7 @@
-//! Copying, moving and removing capsules.
+//! Copying and renaming capsules.
 
 use crate::{
-    Attributes, Capsules, Change, FilePath, Found, Rule, WHOLE, access, attached, mount,
+    Attributes, Capsules, Change, FilePath, Found, Rule, WHOLE, access, mount,
     moves::{CopiedFile, TieNotes},
     path,
 };
@@ -155,22 +155,5 @@ impl Capsules {
             this.reattach(view, &from, &to)
         });
         Ok((moved.and(attached.await?), notes))
-    }
-
-    /// Builds a change that moves the capsule at `path` and its attached keys to the trash. Its other paths are
-    /// unaffected.
-    ///
-    /// # Errors
-    /// `denied`; `not-found` when the path holds no capsule.
-    pub async fn remove(self: &Arc<Self>, context: &Context, path: &str) -> Result<Change> {
-        let path = FilePath::parse(path)?;
-        path::check_is_for_capsules(&path)?;
-        access::allow_preparing(&self.realm, context, "delete", &path).await?;
-        let removal = self.inspect(Freshness::Linearizable, move |this, view| {
-            this.records.require(view, &path)?;
-            mount::check_is_writable(view, &path)?;
-            Ok(attached::removal(view, &path)?.delete(&path))
-        });
-        removal.await
     }
 }

@@ -11,7 +11,8 @@
 //!   record, chunk                 stored bytes    wire, serve           messages between nodes
 //!   records/                      the records in the state, and their catalog
 //!   store/                        chunks          maintenance/          repair, moves, scrub, gc
-//!   moves/                        moving files and folders
+//!   moves/                        moving and hiding files and folders
+//!   delete                        deleting them
 //!   hidden_folder                 where a holder hides photos within a private folder
 //!   saves                         replacing a document with its next version
 //!   trash/                        deleted and replaced versions, snapshots of folders
@@ -41,6 +42,7 @@ mod contents;
 mod copy;
 mod correction;
 mod counters;
+mod delete;
 mod derive;
 mod file_time;
 mod get;
@@ -89,6 +91,7 @@ pub use archived::{Archived, Wanted};
 pub use capsules::{Capsules, Options};
 pub use change::Change;
 pub use contents::{GET_KEYS, Outside, Supplier};
+pub use delete::DeleteInput;
 pub use derive::{CacheRoom, FileFacts, Measure};
 pub use file_time::FileTime;
 pub use get::{Capsule, Found, WHOLE, download};

@@ -71,6 +71,11 @@ impl Record {
         self.links.iter().map(|link| link.size).sum()
     }
 
+    /// The hash of the bytes that the client has, which a policy may have rewritten.
+    pub(crate) fn sent_hash(&self) -> &str {
+        self.details.sent.as_ref().map_or(&self.details.hash, |(hash, _)| hash)
+    }
+
     /// Encodes and seals the record for storage at `path`.
     pub(crate) fn seal(&self, keys: &Keys, path: &str) -> Result<Vec<u8>> {
         let clear = clear_part(&self.links);

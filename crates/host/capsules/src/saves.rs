@@ -94,7 +94,7 @@ impl Capsules {
             return Ok(false);
         }
         let source = self.open(context, from, true).await?;
-        let removal = self.remove(context, from).await?.expect(from, Some(source.revision));
+        let removal = self.unlink(context, from).await?.expect(from, Some(source.revision));
         let until_us = self.realm.log_time_us().saturating_add(SAVE_US_MAX);
         let mark = Disposable::Duplicate { path: to.clone(), until_us };
         let copy = self.copy_of(context, source, to, None).await?;

@@ -16,7 +16,7 @@ pub use crate::{
 };
 pub use althing_capsules::{
     api::Piece,
-    moves::{MoveCheck, MoveFailure, MoveInput, MoveStep, Route},
+    moves::{HideInput, HideStep, MoveCheck, MoveFailure, MoveInput, MoveStep, Route, UnhideInput},
 };
 
 use althing_operations::Op;
@@ -36,6 +36,10 @@ pub const VDFS_UPDATE_METADATA: Op<UpdateInput, Changed> =
 pub const VDFS_CHECK_MOVE: Op<CheckMoveInput, MoveCheck> = Op::new("query:vdfs.check_move.v1");
 /// Moves a file or a folder.
 pub const VDFS_MOVE_FILES: Op<MoveInput, MoveStep> = Op::new("action:vdfs.move_files.v1");
+/// Hides a file or a folder.
+pub const VDFS_HIDE: Op<HideInput, HideStep> = Op::new("action:vdfs.hide.v1");
+/// Puts a hidden file or folder back.
+pub const VDFS_UNHIDE: Op<UnhideInput, HideStep> = Op::new("action:vdfs.unhide.v1");
 /// Writes a sidecar.
 pub const VDFS_WRITE_SIDECAR: Op<SidecarWriteInput, Changed> =
     Op::new("action:vdfs.write_sidecar.v1");

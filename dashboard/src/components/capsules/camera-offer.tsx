@@ -34,8 +34,9 @@ function Offer({ folder }: { folder: string }) {
   return (
     <div class="card">
       <p>
-        A photo that you hide or delete returns if somebody adds it to {plain(folder)} again. A
-        camera folder leaves it out, and lets no sync app replace or delete its files.
+        A photo that you hide or delete returns if an app or somebody else adds it to{" "}
+        {plain(folder)} again. A camera folder leaves it out, and lets no sync app replace or delete
+        its files.
       </p>
       <Failure sending={sending} />
       <button

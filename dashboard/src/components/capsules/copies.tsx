@@ -51,7 +51,7 @@ export function DistantCompanions({ copies }: { copies: Copies | null }) {
   );
 }
 
-function Named({ paths, one, many }: { paths: string[]; one: string; many: string }) {
+export function Named({ paths, one, many }: { paths: string[]; one: string; many: string }) {
   if (paths.length === 0) return null;
   return (
     <>

@@ -1,27 +1,32 @@
 import { useState } from "preact/hooks";
 import { Album } from "../../capsules/album.ts";
 import { isComplete, useBatch } from "../../capsules/batch.ts";
+import type { Photo } from "../../capsules/photo.ts";
 import { change } from "../../send.ts";
 import { localTime } from "../../words.ts";
 import { Report } from "./report.tsx";
 
 interface Props {
   files: { path: string }[];
-  /** The present date, if the files have only one. */
-  ms?: number;
+  /** Has the present date, if the files have only one. */
+  photo?: Photo;
   close: () => void;
 }
 
 /** Corrects the date at which pictures were taken. Their bytes stay as they are. */
-export function DateForm({ files, ms, close }: Props) {
-  const present = ms === undefined ? "" : localTime(ms);
+export function DateForm({ files, photo, close }: Props) {
+  const present = photo ? localTime(photo.ms) : "";
   const [day, setDay] = useState(present.slice(0, 10));
-  const [clock, setClock] = useState(present.slice(11, 16));
+  const [clock, setClock] = useState(photo?.isDayOnly ? "" : present.slice(11, 16));
   const batch = useBatch("Set the date of");
   const save = async (taken: string | null) => {
+    // For one photo, the field has shown its time, so an empty one takes it away.
+    const keep_time = !photo && clock === "";
+    const utc_offset_minutes = 0 - new Date().getTimezoneOffset();
     const tally = await batch.run(
       async () => files,
-      ({ path }) => change("action:media.set_date.v1", { path, taken }),
+      ({ path }) =>
+        change("action:media.set_date.v1", { path, taken, keep_time, utc_offset_minutes }),
     );
     Album.refresh();
     if (tally && isComplete(tally)) close();
@@ -44,7 +49,7 @@ export function DateForm({ files, ms, close }: Props) {
           />
         </label>
         <label class="field">
-          <span>Time, if known</span>
+          <span>{photo ? "Time, if known" : "Time (empty keeps that of each photo)"}</span>
           <input
             type="time"
             value={clock}

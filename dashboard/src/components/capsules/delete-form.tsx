@@ -6,6 +6,7 @@ import {
   countWithoutTrash,
   filesOfChoice,
 } from "../../capsules/choice.ts";
+import { steps } from "../../capsules/moves.ts";
 import { useLoaded } from "../../loaded.ts";
 import { to } from "../../route.ts";
 import { change } from "../../send.ts";
@@ -20,11 +21,21 @@ export function DeleteForm({ choice, close }: { choice: Choice; close: () => voi
     const files = await filesOfChoice(choice);
     return { files, withoutTrash: await countWithoutTrash(files) };
   });
-  const remove = async (files: Chosen[]) => {
-    const tally = await batch.run(
+  const removeEach = (files: Chosen[]) =>
+    batch.run(
       async () => files,
       ({ path, revision }) => change("action:capsule.remove.v1", { path, if_revision: revision }),
     );
+  const removeFolder = (files: Chosen[]) => {
+    const up_to_revision = files.reduce((last, { revision }) => Math.max(last, revision), 0);
+    return batch.run(
+      async () => [{ path: choice.folder, files: files.length }],
+      ({ path }) =>
+        steps((after) => change("action:folder.remove.v1", { path, up_to_revision, after })),
+    );
+  };
+  const remove = async (files: Chosen[]) => {
+    const tally = await (choice.files ? removeEach(files) : removeFolder(files));
     Album.drop(tally?.done ?? []);
   };
   const isOver = batch.progress.state === "over";

@@ -128,7 +128,8 @@ function Photos({ folder, album, timeline, selection }: PhotosProps) {
   const begin = (task: Task, photo: Photo) => {
     const choice = { folder: folderOf(photo.path), files: filesOf(photo) };
     setForm({ task, choice });
-    if (task === "Hide") setHiding({ path: photo.path, next: (beside(1) ?? beside(-1))?.path });
+    if (task === "Hide" || task === "Unhide")
+      setHiding({ path: photo.path, next: (beside(1) ?? beside(-1))?.path });
   };
   const selectAll = () => picking?.set({ first: 0, end: timeline.total }, true);
   return (

@@ -30,7 +30,7 @@ export function PhotoDetails({ photo }: { photo: Photo }) {
           {access.isPrivate(folder) && " (private)"}
         </dd>
       </dl>
-      {isDating && <DateForm files={filesOf(photo)} ms={photo.ms} close={() => setDating(false)} />}
+      {isDating && <DateForm files={filesOf(photo)} photo={photo} close={() => setDating(false)} />}
       {!isDating && access.may("put", photo.path) && (
         <button type="button" onClick={() => setDating(true)}>
           Change the date…

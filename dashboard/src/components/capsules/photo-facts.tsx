@@ -4,9 +4,8 @@ import { plain } from "../../words.ts";
 const dayFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "long" });
 const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "long", timeStyle: "short" });
 
-/** A guess is not good to the minute. */
-export function takenWords({ ms, guessedFrom }: Photo): string {
-  return (guessedFrom ? dayFormat : timeFormat).format(ms);
+export function takenWords({ ms, isDayOnly }: Photo): string {
+  return (isDayOnly ? dayFormat : timeFormat).format(ms);
 }
 
 /** The date and the camera, as rows of a description list. */

@@ -4,6 +4,7 @@ import { useAccess } from "../../access.ts";
 import { download, downloadZip, ZIP_PATHS_MAX } from "../../capsules/addresses.ts";
 import type { Choice, Chosen } from "../../capsules/choice.ts";
 import { commonFolder, isFolder } from "../../capsules/path.ts";
+import { isHidden } from "../../capsules/photo-folders.ts";
 import type { Selection } from "../../capsules/selection.ts";
 import { useLoaded } from "../../loaded.ts";
 import { number } from "../../words.ts";
@@ -42,8 +43,11 @@ export function SelectionBar({
   const toggleAll = () => (whole && !isAll ? whole.select() : selection.set(items, !isAll));
   // In a timeline, a link should open where its files are.
   const shared = commonFolder(files.map(({ path }) => path)) ?? folder;
+  const isInHidden = isHidden(access, folder);
   const offered: Partial<Record<Task, boolean>> = {
     Share: access.mayShare(shared),
+    Hide: hasDates && !isInHidden && access.may("delete", folder),
+    Unhide: isInHidden,
     Move: access.may("delete", folder) && access.maySomewhere("put"),
     Date: hasDates && access.may("put", folder),
     Delete: access.may("delete", folder),
@@ -91,11 +95,18 @@ export function Sheet({ close, ...props }: { task: Task; choice: Choice; close: 
   const dialog = useRef<HTMLDialogElement>(null);
   const moves = props.task === "Move" || props.task === "Hide";
   const leavesCopies = moves || props.task === "Delete";
+  const access = useAccess();
   const { result: copies } = useLoaded(async () => {
     const found = await copiesOf(leavesCopies ? (props.choice.files ?? []) : []);
-    if (!moves) return found;
     // The folders hold a NAS's previews, which are hidden along with their photos.
-    return { ...found, paths: found.paths.filter((path) => !isFolder(path)) };
+    const paths = found.paths.filter((path) => !moves || !isFolder(path));
+    const canBeHidden = (path: string) =>
+      props.task === "Hide" && !access.isPrivate(path) && access.may("delete", path);
+    return {
+      ...found,
+      paths: paths.filter((path) => !canBeHidden(path)),
+      shared: paths.filter(canBeHidden),
+    };
   });
   useLayoutEffect(() => dialog.current?.showModal(), []);
   return (
@@ -103,7 +114,11 @@ export function Sheet({ close, ...props }: { task: Task; choice: Choice; close: 
       {leavesCopies && !(copies instanceof Error) && <OtherCopies copies={copies} />}
       {moves && !(copies instanceof Error) && <DistantCompanions copies={copies} />}
       {(copies !== null || !leavesCopies) && (
-        <TaskForm {...props} close={() => dialog.current?.close()} />
+        <TaskForm
+          {...props}
+          sharedCopies={copies instanceof Error ? [] : (copies?.shared ?? [])}
+          close={() => dialog.current?.close()}
+        />
       )}
     </dialog>
   );

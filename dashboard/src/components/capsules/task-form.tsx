@@ -5,19 +5,30 @@ import { DateForm } from "./date-form.tsx";
 import { DeleteForm } from "./delete-form.tsx";
 import { HideForm } from "./hide-form.tsx";
 import { MoveForm } from "./move-form.tsx";
+import { UnhideForm } from "./unhide-form.tsx";
 
 const ShareForm = lazy(() => import("../people/share-form.tsx").then((it) => it.ShareForm));
 
-export type Task = "Share" | "Hide" | "Move" | "Date" | "Delete";
+export type Task = "Share" | "Hide" | "Unhide" | "Move" | "Date" | "Delete";
+
+interface Props {
+  task: Task;
+  choice: Choice;
+  /** Other files with the same content that Hide can take along. */
+  sharedCopies?: string[];
+  close: () => void;
+}
 
 /** The form of a task, for a folder or for selected files. */
-export function TaskForm({ task, ...props }: { task: Task; choice: Choice; close: () => void }) {
+export function TaskForm({ task, sharedCopies = [], ...props }: Props) {
   const mayShare = useAccess().mayShare(props.choice.folder);
   switch (task) {
     case "Share":
       return mayShare ? <ShareForm {...props} /> : <NoSharing {...props} />;
     case "Hide":
-      return <HideForm {...props} />;
+      return <HideForm {...props} sharedCopies={sharedCopies} />;
+    case "Unhide":
+      return <UnhideForm {...props} />;
     case "Move":
       return <MoveForm {...props} />;
     case "Date":

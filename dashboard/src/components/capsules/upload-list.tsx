@@ -100,8 +100,8 @@ function LeftOutNote({ leftOut }: { leftOut: Upload[] }) {
   return (
     <>
       <p>
-        A camera folder leaves out files that were moved, hidden or deleted, so the house may have
-        no copy of them. If you add one again, everyone who can open the folder sees it.
+        Photos that were moved, hidden or deleted are left out, so the house may have no copy of
+        them. If you add one again, everyone who can open the folder sees it.
       </p>
       {leftOut.length > 1 && (
         <div class="buttons">
@@ -160,7 +160,8 @@ function Item({ upload, linkTo }: { upload: Upload; linkTo: LinkTo }) {
   );
 }
 
-function wordsFor({ state, transfer: { file, path, wanted, sent, leftOut } }: Upload): string {
+function wordsFor({ state, transfer }: Upload): string {
+  const { file, path, wanted, sent, leftOut, elsewhere } = transfer;
   const progress = `${size(sent)} of ${size(file.size)}`;
   switch (state) {
     case "waiting":
@@ -172,7 +173,9 @@ function wordsFor({ state, transfer: { file, path, wanted, sent, leftOut } }: Up
     case "failed":
       return "Not added.";
     case "left-out":
-      return "Left out: this folder had it before.";
+      return elsewhere === null
+        ? "Left out: it was moved or deleted before."
+        : `Left out: you have it as ${plain(elsewhere)}.`;
     case "done":
       if (leftOut)
         return path === wanted

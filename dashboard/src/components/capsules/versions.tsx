@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
 import { kindOf } from "../../capsules/kinds.ts";
-import { folderOf, nameIn } from "../../capsules/path.ts";
+import { folderOf, nameIn, subfolderOf } from "../../capsules/path.ts";
 import type { Version } from "../../capsules/types.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
@@ -69,6 +69,7 @@ export function Versions({ path, exact = false, children }: Props) {
           <Item
             key={`${version.path} ${version.id} ${version.deleted_us}`}
             version={version}
+            shown={exact ? folderOf(path) : path}
             isOffered={version.path !== swapped}
             onExposed={setExposed}
             onSwapped={setSwapped}
@@ -82,13 +83,15 @@ export function Versions({ path, exact = false, children }: Props) {
 
 interface ItemProps {
   version: Version;
+  /** The folder whose trash the list shows. */
+  shown: string;
   isOffered: boolean;
   onExposed: (path: string) => void;
   /** The version has taken the place of another. */
   onSwapped: (path: string) => void;
 }
 
-function Item({ version, isOffered, onExposed, onSwapped }: ItemProps) {
+function Item({ version, shown, isOffered, onExposed, onSwapped }: ItemProps) {
   const { path, id, size: bytes, deleted_us, until_us, replaced } = version;
   const { sending, send } = useSender<typeof UNDELETE>(({ exposed }) => {
     if (exposed?.includes(path)) onExposed(path);
@@ -112,6 +115,11 @@ function Item({ version, isOffered, onExposed, onSwapped }: ItemProps) {
           {size(bytes)} · {replaced ? "replaced" : "deleted"} <Time ms={deleted_us / 1_000} /> ·
           kept until <Time ms={Math.min(until_us / 1_000, LAST_DATE_MS)} />
         </span>
+        {folderOf(path) !== shown && (
+          <a href={to.trash(subfolderOf(shown, path))}>
+            Trash of {plain(subfolderOf(shown, path))}
+          </a>
+        )}
         <Failure sending={sending} />
       </div>
       <Allowed to="put" at={path}>

@@ -2,6 +2,7 @@ import {
   ChevronLeft,
   ChevronRight,
   Download as DownloadIcon,
+  Eye,
   EyeOff,
   Info,
   Share2,
@@ -57,6 +58,7 @@ export function Viewer({
   const mayRemove = access.may("delete", photo.path);
   // A member who may not share learns how to get the right. A guest does not.
   const offersShare = mayRemove || access.mayShare(folderOf(photo.path));
+  const hiding = isHidden(access, photo.path) ? "Unhide" : "Hide";
   const [hasDetails, setDetails] = useState(false);
   // The wish to delete names a photo, and ends with the step to another one.
   const [unwanted, setUnwanted] = useState<string | null>(null);
@@ -110,10 +112,10 @@ export function Viewer({
             Share
           </button>
         )}
-        {mayRemove && !isHidden(access, photo.path) && (
-          <button type="button" onClick={() => begin("Hide")}>
-            <EyeOff {...ICON} />
-            Hide
+        {mayRemove && (
+          <button type="button" onClick={() => begin(hiding)}>
+            {hiding === "Hide" ? <EyeOff {...ICON} /> : <Eye {...ICON} />}
+            {hiding}
           </button>
         )}
         <Download

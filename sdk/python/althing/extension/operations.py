@@ -820,6 +820,10 @@ class Actions:
         """Validates and stores a package, to be activated with action:extension.activate.v1. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.stage.v1", input)
 
+    def folder_remove(self, input: types.ActionFolderRemoveV1Input) -> types.ActionFolderRemoveV1Output:
+        """Moves a folder to the trash, one transaction a call. Also requires sys/list. Requires the grant sys/delete at the path that the input gives (path)."""
+        return self._call("action:folder.remove.v1", input)
+
     def folder_remove_snapshot(self, input: types.ActionFolderRemoveSnapshotV1Input) -> types.ActionFolderRemoveSnapshotV1Output:
         """Removes a snapshot of a folder, and the old versions that only this snapshot keeps. Requires the grant sys/put at /.althing."""
         return self._call("action:folder.remove_snapshot.v1", input)
@@ -1244,6 +1248,10 @@ class Actions:
         """Deletes an entry, with its metadata and its sidecars. Requires the grant sys/get and delete at the path that the input gives (entry)."""
         return self._call("action:vdfs.delete_entry.v1", input)
 
+    def vdfs_hide(self, input: types.ActionVdfsHideV1Input) -> types.ActionVdfsHideV1Output:
+        """Moves a file or a folder into the hidden folder of the caller, one transaction a call. Requires the grant sys/get, put and delete at the path that the input gives (path)."""
+        return self._call("action:vdfs.hide.v1", input)
+
     def vdfs_index_entries(self, input: types.ActionVdfsIndexEntriesV1Input | None = None) -> types.ActionVdfsIndexEntriesV1Output:
         """Computes embeddings for new and changed files below a folder, a page at a time. Requires the grant sys/get, list and put at the path that the input gives (path)."""
         return self._call("action:vdfs.index_entries.v1", input)
@@ -1263,6 +1271,10 @@ class Actions:
     def vdfs_set_embeddings(self, input: types.ActionVdfsSetEmbeddingsV1Input) -> types.ActionVdfsSetEmbeddingsV1Output:
         """Sets the embeddings of entries from texts that the caller provides. Requires the grant sys/get and put at the path that the input gives (entries)."""
         return self._call("action:vdfs.set_embeddings.v1", input)
+
+    def vdfs_unhide(self, input: types.ActionVdfsUnhideV1Input) -> types.ActionVdfsUnhideV1Output:
+        """Puts a hidden file or folder back where it was, one transaction a call. Others then see it again. Requires the grant sys/get, put and delete at the path that the input gives (path)."""
+        return self._call("action:vdfs.unhide.v1", input)
 
     def vdfs_update_metadata(self, input: types.ActionVdfsUpdateMetadataV1Input) -> types.ActionVdfsUpdateMetadataV1Output:
         """Sets and removes fields in one namespace of an entry's metadata. Requires the grant sys/get and put at the path that the input gives (entry)."""

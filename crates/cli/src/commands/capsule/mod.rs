@@ -9,6 +9,7 @@ mod departure;
 mod explain;
 pub(super) mod get;
 mod health;
+mod hide;
 pub(super) mod list;
 pub(super) mod put;
 pub(super) mod remove;
@@ -17,6 +18,7 @@ pub(super) mod select;
 pub(super) mod sink;
 mod snapshot;
 mod source;
+mod steps;
 mod store;
 pub(super) mod trash;
 mod twins;
@@ -59,6 +61,8 @@ pub(crate) enum Command {
     /// Move a file or a folder
     Mv(rename::MoveArgs),
     Rm(remove::Args),
+    Hide(hide::Hide),
+    Unhide(hide::Unhide),
     /// List the current and earlier versions of a file
     Versions {
         /// The path
@@ -96,6 +100,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Cp(args) => copy::run(context, &args).await,
         Command::Mv(args) => rename::run(context, &args).await,
         Command::Rm(args) => remove::run(context, &args).await,
+        Command::Hide(args) => hide::hide(context, &args).await,
+        Command::Unhide(args) => hide::unhide(context, &args).await,
         Command::Versions { path } => trash::versions(context, &path).await,
         Command::Undelete(args) => trash::undelete(context, &args).await,
         Command::EmptyTrash(args) => trash::empty(context, &args).await,

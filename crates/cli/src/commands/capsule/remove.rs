@@ -1,16 +1,17 @@
 //! `althing file rm`.
 
 use super::{
-    batch::{Batch, Done},
+    batch::{Batch, Done, Summary},
     select::{Selected, empty, select, starting_with},
-    trash,
+    steps, trash,
 };
 use crate::{
     commands::{confirm, policy},
     prelude::*,
 };
 use althing_capsules::{
-    api::{CAPSULE_REMOVE, EmptyInput, RemoveInput},
+    DeleteInput,
+    api::{CAPSULE_REMOVE, EmptyInput, FOLDER_REMOVE, RemoveInput},
     path::rooted,
 };
 use althing_operations::text::shell_word;
@@ -69,21 +70,18 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         Args { for_good: true, .. } => {
             context.out.say(trash::destroyed(&trash::destroy(&remote, &versions).await?))
         }
-        _ => context.out.say(fate(&remote, &path, args.recursive).await),
+        _ => context.out.say(fate(&remote, &path).await),
     }
 }
 
 /// Returns a note on whether the removed files can be restored.
-async fn fate(remote: &Remote, path: &str, is_folder: bool) -> String {
+async fn fate(remote: &Remote, path: &str) -> String {
     let undelete = format!("`althing file undelete {}`", printable(&shell_word(path)));
     match policy::rule(remote, path).await.and_then(|rule| rule.policy.trash_time()) {
         Ok(time) if time.is_zero() => "The policy of this folder turns the trash off.".to_owned(),
         _ if path.starts_with("/zfs/") => {
             format!("{undelete} brings it back, unless a snapshot or a clone still has it.")
         }
-        _ if is_folder => format!(
-            "{undelete} brings it back from the trash. To leave out files that were deleted earlier, add --since."
-        ),
         _ => format!("{undelete} brings it back from the trash."),
     }
 }
@@ -108,16 +106,22 @@ async fn remove(remote: &Remote, path: &str, args: &Args) -> Outcome {
     let how = if args.for_good { " permanently" } else { "" };
     confirm(args.yes, &format!("Remove {count} under {path:?}{how}?"))?;
     let batch = Batch::new(remote.out, Some(items.iter().map(|item| item.size).sum()));
-    let all = batch.run("removed", items, async |item, _| {
-        let input = RemoveInput { path: item.path, ..RemoveInput::default() };
-        let index = match remote.transact(CAPSULE_REMOVE, &input).await {
-            // It may have followed its photo into a private folder since the listing.
-            Err(error) if error.kind == Kind::NotFound => None,
-            removed => removed?,
-        };
-        Ok(Done { bytes: item.size, index })
-    });
-    all.await
+    // A file and a folder can share a name.
+    let (namesake, within): (Vec<_>, Vec<_>) =
+        items.iter().partition(|item| item.path == path && !path.ends_with('/'));
+    let up_to_revision = within.iter().map(|item| item.revision).max();
+    let step = async |after| {
+        let input = DeleteInput { path: path.into(), up_to_revision, after, sign: remote.signs() };
+        remote.send(FOLDER_REMOVE, &input).await
+    };
+    let mut summary = match up_to_revision {
+        Some(_) => steps::run(remote, &batch, "the removal", step).await?,
+        None => Summary::default(),
+    };
+    for file in namesake {
+        summary.add(1, &Done { bytes: file.size, index: remove_one(remote, path).await? });
+    }
+    batch.finish("removed", &summary, summary.tried())
 }
 
 async fn remove_one(remote: &Remote, path: &str) -> Result<Option<u64>> {

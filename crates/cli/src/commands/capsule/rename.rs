@@ -1,9 +1,10 @@
 //! `althing file mv`. The node decides what may move.
 
 use super::{
-    batch::{Batch, Done, Summary, naming},
+    batch::Batch,
     copy,
     select::{check_is_no_folder, folder, is_folder, placed, stat},
+    steps,
     users::left_behind,
 };
 use crate::{commands::private::slips, prelude::*};
@@ -12,7 +13,7 @@ use althing_capsules::{
     path::composed,
 };
 use althing_vdfs::api::{
-    CheckMoveInput, MoveCheck, MoveFailure, MoveInput, Route, VDFS_CHECK_MOVE, VDFS_MOVE_FILES,
+    CheckMoveInput, MoveCheck, MoveInput, Route, VDFS_CHECK_MOVE, VDFS_MOVE_FILES,
 };
 use std::collections::BTreeSet;
 
@@ -37,11 +38,14 @@ pub(super) async fn run(context: &Context, args: &MoveArgs) -> Outcome {
     // The notes are about the old paths, so they are collected first.
     let mut notes = notes(&remote, &route, &check).await;
     let links = links_within(&remote, &route.from).await.unwrap_or_default();
-    let Route { from, to } = route.clone();
     let MoveArgs { replace, widen, .. } = *args;
-    let input = MoveInput { from, to, replace, widen, after: None, sign: remote.signs() };
+    let step = async |after| {
+        let Route { from, to } = route.clone();
+        let input = MoveInput { from, to, replace, widen, after, sign: remote.signs() };
+        remote.send(VDFS_MOVE_FILES, &input).await
+    };
     let batch = Batch::new(context.out, Some(check.bytes));
-    let summary = move_all(&remote, &batch, input).await?;
+    let summary = steps::run(&remote, &batch, "the move", step).await?;
     notes.extend(ended_link_notes(&remote, &route, links).await.unwrap_or_default());
     let outcome = batch.finish("moved", &summary, summary.tried());
     if !summary.has_only_failures() {
@@ -65,29 +69,6 @@ async fn route(remote: &Remote, copy::Args { from, to }: &copy::Args) -> Result<
         }
     }
     Ok(Route { from: folder(from), to: folder(&placed(from, to)) })
-}
-
-async fn move_all(remote: &Remote, batch: &Batch, mut input: MoveInput) -> Result<Summary> {
-    let mut summary = Summary::default();
-    loop {
-        let interrupted = |error: Error| match input.after {
-            Some(_) => error.at("the move is incomplete; run the command again to finish it"),
-            None => error,
-        };
-        let step = remote.send(VDFS_MOVE_FILES, &input).await.map_err(interrupted)?;
-        let index = remote.conclude(step.change).await.map_err(interrupted)?;
-        summary.add(step.paths.len() as u64, &Done { bytes: step.bytes, index });
-        batch.progress().set(step.bytes);
-        for MoveFailure { path, kind, message } in step.failures {
-            let kind = Kind::ALL.into_iter().find(|known| known.name() == kind);
-            let error = Error::new(kind.unwrap_or(Kind::Internal), message);
-            batch.fail(&mut summary, naming(&path, error));
-        }
-        input.after = step.next;
-        if input.after.is_none() {
-            return Ok(summary);
-        }
-    }
 }
 
 async fn notes(remote: &Remote, route: &Route, check: &MoveCheck) -> Vec<String> {

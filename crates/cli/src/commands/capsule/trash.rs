@@ -23,7 +23,7 @@ const NAMED_MAX: usize = 20;
 /// Restore a file or folder from the trash or a snapshot
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Each free path gets its newest version. Files that were added meanwhile stay.
+A folder gets back what it held when it was deleted. Files that were added meanwhile stay.
 
 Examples:
   althing file undelete /photos/2026
@@ -40,6 +40,9 @@ pub(crate) struct Undelete {
     /// For a folder, also bring back the files that have become private; its readers then see them again
     #[arg(long)]
     widen: bool,
+    /// For a folder, also bring back what it had lost before it was deleted
+    #[arg(long, group = "choice")]
+    all: bool,
     /// This version of a file, as `althing file versions` shows it
     #[arg(long, group = "choice", value_parser = NonEmptyStringValueParser::new())]
     id: Option<String>,
@@ -135,6 +138,7 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
         path: path.clone(),
         replace: args.replace,
         widen: args.widen,
+        all: args.all,
         version: args.id.clone(),
         since_us: args.since.map(|span| now.saturating_sub(span).as_micros() as u64),
         snapshot: args.snapshot.clone(),
@@ -192,6 +196,12 @@ fn left_out(done: &TrashStep) -> Vec<String> {
              files anyway, add --widen{}",
             counted(done.hidden, "file"),
             named(&done.hidden_paths, done.hidden)
+        ));
+    }
+    if done.earlier > 0 {
+        lines.push(format!(
+            "left {} in the trash that had been deleted or renamed earlier; to restore those too, add --all",
+            counted(done.earlier, "file")
         ));
     }
     lines
@@ -285,6 +295,7 @@ async fn steps<I: Serialize + JsonSchema>(
         sum.paths.extend(step.paths);
         sum.taken.extend(step.taken);
         sum.hidden += step.hidden;
+        sum.earlier += step.earlier;
         sum.hidden_paths.extend(step.hidden_paths);
         sum.exposed.extend(step.exposed);
         sum.spared.extend(step.spared);

@@ -133,7 +133,9 @@ fn source(item: &MediaItem) -> &'static str {
 async fn date(context: &Context, remote: &Remote, Date { path, date, reset }: Date) -> Outcome {
     let item = if date.is_some() || reset {
         context.refuse_key("dates")?;
-        remote.send(MEDIA_SET_DATE, &SetDateInput { path, taken: date }).await?
+        remote
+            .send(MEDIA_SET_DATE, &SetDateInput { path, taken: date, ..SetDateInput::default() })
+            .await?
     } else {
         remote.send(MEDIA_SHOW, &MediaShowInput { path }).await?
     };

@@ -2,6 +2,7 @@
 
 use super::{HEIC, PHOTO};
 use althing_harness::House;
+use serde_json::json;
 use std::{
     fs,
     time::{Duration, UNIX_EPOCH},
@@ -44,6 +45,21 @@ fn correction_of_an_earlier_release_follows_its_picture() {
     let input =
         r#"{"entry": "/a.jpg", "namespace": "media", "fields": {"taken": "1950-02-01T12:00:00"}}"#;
     check_correction_follows_picture(&format!("ops call action:vdfs.update_metadata.v1 '{input}'"));
+}
+
+#[test]
+fn corrected_day_keeps_a_known_time_and_invents_none() {
+    let house = House::new();
+    house.put("/dated.jpg", PHOTO);
+    house.put("/scan.png", "no date");
+    house.soon("media date /dated.jpg", PHOTO_DATE);
+    for (path, time, is_day_only) in [("/dated.jpg", "14:00", false), ("/scan.png", "12:00", true)]
+    {
+        let input = json!({"path": path, "taken": "1950-02-01", "keep_time": true});
+        let item = house.json(&format!("ops call action:media.set_date.v1 '{input}'"));
+        assert_eq!(item["taken"], format!("1950-02-01T{time}:00"));
+        assert_eq!(item["day_only"] == true, is_day_only);
+    }
 }
 
 #[test]

@@ -28,6 +28,26 @@ fn assert_private(house: &House, path: &str, content: &str) {
 }
 
 #[test]
+fn commands_hide_and_unhide_a_photo_with_its_companions_and_a_folder() {
+    let house = household();
+    put_all(&house, "/trip", &["a.jpg", "a.xmp", "day/b.jpg"]);
+    let all = house.paths("/trip/");
+    house.ends("file hide /trip/a.jpg", 5, "you have no private folder");
+    house.ends(&format!("{ANN} file hide /trip/typo.jpg"), 3, "does not exist");
+    house.ends(&format!("{ANN} file hide /trip/a.jpg"), 0, "now at /home/ann/hidden/trip/a.jpg");
+    assert_eq!(house.paths("/trip/"), ["/trip/day/b.jpg"]);
+    house.ends(&format!("{ANN} file hide /home/ann/hidden/trip/a.jpg"), 5, "hidden already");
+    house.ends(&format!("{ANN} file unhide /trip/day/b.jpg"), 2, "nothing that you have hidden");
+    house.ends(&format!("{ANN} file unhide /home/ann/hidden/trip/a.jpg"), 0, "now at /trip/a.jpg");
+    assert_eq!(house.paths("/trip/"), all);
+
+    house.ends(&format!("{ANN} file hide /trip"), 0, "hid 3 files");
+    assert!(house.paths("/trip/").is_empty());
+    house.ends(&format!("{ANN} file unhide /home/ann/hidden/trip"), 0, "put back 3 files");
+    assert_eq!(house.paths("/trip/"), all);
+}
+
+#[test]
 fn every_move_operation_takes_companions_along_and_renames_them() {
     let house = household();
     let names = ["NAME.jpg", "@eaDir/NAME.jpg/XL.jpg", ".@__thumb/s800NAME.jpg", "NAME.xmp"];

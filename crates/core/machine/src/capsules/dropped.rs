@@ -5,7 +5,7 @@
 use super::held_in_row;
 use crate::sys::decode_pair;
 use althing_protocol::{
-    SYS,
+    PublicKey, SYS,
     capsules::{attached, is_reserved, split},
 };
 use althing_state::{Key, Scope, Value};
@@ -24,6 +24,9 @@ pub struct Dropped {
     /// The records that the entry wrote. They distinguish a move from a deletion.
     #[prost(message, repeated, tag = "3")]
     pub new: Vec<AtPath>,
+    /// The key of the person for whom the entry was signed. Empty if nobody signed it.
+    #[prost(bytes = "vec", tag = "4")]
+    pub author: Vec<u8>,
 }
 
 /// The value of a key, or a held record.
@@ -75,7 +78,7 @@ pub(crate) fn note(scope: &mut Scope, key: &Key, old: Option<Value>) {
 
 impl Dropped {
     /// Collects the records unlinked in `scope`, or returns `None` if there are none.
-    pub(crate) fn of(scope: &Scope, time_us: u64) -> Option<Self> {
+    pub(crate) fn of(scope: &Scope, time_us: u64, author: Option<PublicKey>) -> Option<Self> {
         let mut old: Vec<_> = scope.aside().filter_map(|(key, row)| AtPath::of(key, row)).collect();
         let paths =
             BTreeSet::from_iter(old.iter().filter(|it| it.is_record()).map(|it| it.path.clone()));
@@ -84,6 +87,7 @@ impl Dropped {
         }
         old.retain(|it| attached(&it.path).is_none_or(|(path, _)| paths.contains(path)));
         let new = scope.writes().iter().filter_map(|(key, row)| AtPath::of(key, row?));
-        Some(Self { time_us, old, new: new.filter(AtPath::is_record).collect() })
+        let author = author.map(|key| key.0.to_vec()).unwrap_or_default();
+        Some(Self { time_us, old, new: new.filter(AtPath::is_record).collect(), author })
     }
 }

@@ -10,8 +10,8 @@ use crate::{
 };
 use althing_capsules::FileTime;
 use althing_capsules::{
-    Announced, Attributes, FolderPath, Found, Received, body_of,
-    moves::{MoveInput, Route},
+    Announced, Attributes, DeleteInput, FolderPath, Found, Received, body_of,
+    moves::{MoveFailure, MoveInput, Route},
     need,
 };
 use althing_operations::Freshness;
@@ -80,6 +80,11 @@ impl Files {
         if let Some(phone) = &self.phone {
             return phone.delete_file(path).boxed().await;
         }
+        self.prepare_deletion(path).await?;
+        saves::delete_file(&self.drive, path, revision).boxed().await
+    }
+
+    async fn prepare_deletion(&self, path: &str) -> Result<()> {
         self.drive.context.allow(&need("delete", path)).await?;
         if self.drive.capsules.has_lossy_copy(path).await? {
             return Err(Error::denied(format!(
@@ -88,7 +93,7 @@ impl Files {
             )));
         }
         self.editor().note_deleted(path);
-        saves::delete_file(&self.drive, path, revision).boxed().await
+        Ok(())
     }
 
     pub(crate) async fn delete_if_present(&self, path: &str) -> Result<()> {
@@ -100,12 +105,20 @@ impl Files {
         if let Some(phone) = &self.phone {
             return phone.delete_folder(&FolderPath::new(path)).boxed().await;
         }
-        let context = &self.local.context;
-        let check =
-            |file: Found| async move { context.allow(&need("delete", file.path())).await }.boxed();
-        self.walk(path, check).await?;
-        let delete = |file: Found| async move { self.delete_if_present(file.path()).await }.boxed();
-        self.walk(path, delete).await
+        self.walk(path, |file: Found| {
+            async move { self.prepare_deletion(file.path()).await }.boxed()
+        })
+        .await?;
+        let Drive { capsules, context, .. } = &self.drive;
+        let mut input = DeleteInput { path: path.to_owned(), ..DeleteInput::default() };
+        loop {
+            // A folder may show only because of other people's private files.
+            let step =
+                except(&[Kind::NotFound], capsules.delete_folder(context, &input).boxed().await)?;
+            let Some(step) = step.filter(|step| step.next.is_some()) else { return Ok(()) };
+            check_none_stayed(path, step.failures)?;
+            input.after = step.next;
+        }
     }
 
     pub(crate) async fn move_file(&self, from: &str, to: &str, replace: bool) -> Result<()> {
@@ -126,7 +139,7 @@ impl Files {
     pub(crate) async fn move_folder(&self, from: &str, to: &str, replace: bool) -> Result<()> {
         self.refuse_phone("move a folder")?;
         let mut after = None;
-        let mut failure = None;
+        let mut failures = Vec::new();
         loop {
             let input = MoveInput {
                 from: format!("{from}/"),
@@ -136,17 +149,13 @@ impl Files {
                 ..MoveInput::default()
             };
             let step = moves::step(&self.drive, input).await?;
-            failure = failure.or(step.failures.into_iter().next());
+            failures.extend(step.failures.into_iter().take(1));
             after = step.next;
             if after.is_none() {
                 break;
             }
         }
-        let Some(failure) = failure else { return Ok(()) };
-        Err(Error::conflict(format!(
-            "some files stayed in {from}, such as {}: {}",
-            failure.path, failure.message
-        )))
+        check_none_stayed(from, failures)
     }
 
     pub(super) fn refuse_phone(&self, action: &str) -> Result<()> {
@@ -157,4 +166,11 @@ impl Files {
             None => Ok(()),
         }
     }
+}
+
+fn check_none_stayed(folder: &str, failures: Vec<MoveFailure>) -> Result<()> {
+    let Some(MoveFailure { path, message, .. }) = failures.into_iter().next() else {
+        return Ok(());
+    };
+    Err(Error::conflict(format!("some files stayed in {folder}, such as {path}: {message}")))
 }

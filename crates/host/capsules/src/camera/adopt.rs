@@ -1,10 +1,6 @@
 //! Writes receipts for what a folder received before it became a camera folder.
 
-use super::{
-    contents::{ContentReceipt, sent_hash},
-    folders::Memory,
-    sealed,
-};
+use super::{contents::ContentReceipt, folders::Memory, sealed};
 use crate::{
     Capsules, Change, FolderPath,
     record::Record,
@@ -92,7 +88,7 @@ impl Memory<'_> {
             && self.is_private(path)?
             && MediaKind::of(path, &record.details.content_type).is_some();
         let camera = self.cameras.of(folder).filter(|_| is_hidden);
-        match camera.map(|camera| camera.content_key(&self.keys, sent_hash(record), None)) {
+        match camera.map(|camera| camera.content_key(&self.keys, record.sent_hash(), None)) {
             Some(key) if kv::revision(self.view, &key)? == 0 => {
                 sealed::put(&self.keys, &key, &ContentReceipt::new(folder, record))
             }

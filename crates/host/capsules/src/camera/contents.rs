@@ -10,6 +10,7 @@ use crate::{
     keys::Keys,
     path,
     record::Record,
+    trash::tidied::Tidying,
 };
 use althing_context::records;
 use althing_media_kinds::{MediaKind, is_clutter, litter::Litter};
@@ -25,13 +26,13 @@ const NUMBER_MAX: usize = 100;
 const TEMPORARY_ENDINGS: [&str; 6] =
     [".filepart", ".part", ".partial", ".tacitpart", ".temp", ".upload"];
 
-/// Why a camera folder did not store an upload.
+/// Why an upload was not stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum LeftOut {
     /// The folder has this file already.
     Present,
-    /// The folder had this file, and somebody has moved, hidden or deleted it. The realm may have no copy.
+    /// The file has been moved, hidden or deleted. The realm may have no copy.
     Removed,
 }
 
@@ -46,11 +47,6 @@ pub fn is_transient(path: &str) -> bool {
 
 pub(super) fn is_memorable(path: &str, record: &Record) -> bool {
     record.size() > 0 && !is_transient(path)
-}
-
-/// The hash of the bytes that the client has, which a policy may have rewritten.
-pub(super) fn sent_hash(record: &Record) -> &str {
-    record.details.sent.as_ref().map_or(&record.details.hash, |(hash, _)| hash)
 }
 
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
@@ -68,7 +64,7 @@ impl ContentReceipt {
         Self {
             path: path.into(),
             id: record.details.id,
-            hash: sent_hash(record).into(),
+            hash: record.sent_hash().into(),
             is_wanted: false,
         }
     }
@@ -92,7 +88,7 @@ impl Cameras {
     fn receipt_key(&self, keys: &Keys, path: &str, record: &Record) -> Option<String> {
         let camera = self.of(path).filter(|_| is_memorable(path, record))?;
         let is_media = MediaKind::of(path, &record.details.content_type).is_some();
-        Some(camera.content_key(keys, sent_hash(record), (!is_media).then_some(path)))
+        Some(camera.content_key(keys, record.sent_hash(), (!is_media).then_some(path)))
     }
 
     /// Builds the receipt for a file that is or was at `path`, if it needs one and has none. Blocks.
@@ -190,6 +186,13 @@ impl Memory<'_> {
             if may(context, "get", &earlier) || !may(context, "get", wanted) {
                 let is_present = self.holds(&earlier, hash)?;
                 return Ok(if is_present { Verdict::Present(earlier) } else { Verdict::Removed });
+            }
+        }
+        // A private camera folder is a backup, which takes every photo.
+        if !self.is_private(wanted)? {
+            let tidied = self.capsules.tidied(self.view, &self.keys, context, wanted, hash)?;
+            if tidied.is_some_and(|it| it.step == Tidying::Hidden) {
+                return Ok(Verdict::Removed);
             }
         }
         Ok(Verdict::Store(slot))

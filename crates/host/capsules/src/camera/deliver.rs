@@ -2,7 +2,7 @@
 
 use super::{
     LeftOut, SyncClient,
-    contents::{Slot, Verdict, is_memorable, is_transient, sent_hash},
+    contents::{Slot, Verdict, is_memorable, is_transient},
     folders::Memory,
     names::{Name, NameReceipt},
 };
@@ -12,6 +12,7 @@ use crate::{
     attached,
     put::Target,
     record::Record,
+    trash::tidied,
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
@@ -44,7 +45,9 @@ pub enum Sender {
 pub struct Delivery {
     /// Who sends it.
     pub sender: Sender,
-    /// Store it even if the camera folder has received it before.
+    /// Leave a photo out, in any folder, if the sender has hidden, deleted or moved the same one.
+    pub once: bool,
+    /// Store it even if it would be left out.
     pub again: bool,
     /// The revision that the path must have. A person who names a file's revision edits that file, and so replaces it
     /// in a camera folder too.
@@ -56,10 +59,10 @@ pub struct Delivery {
 /// What became of an upload.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Delivered {
-    /// Set if a camera folder did not store the upload, because it has received it before.
+    /// Set if the upload was not stored, because the realm has received it before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_out: Option<LeftOut>,
-    /// Where the file is, if a camera folder has it under another name than the requested one.
+    /// Where the file is, if that is not the requested path.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
     /// The result of the transaction.
@@ -76,7 +79,9 @@ impl Delivered {
         let reason = match (self.left_out, self.path) {
             (None, _) | (Some(LeftOut::Present), None) => return Ok(self.change),
             (Some(LeftOut::Present), Some(path)) => format!("has it already, as {path}"),
-            (Some(LeftOut::Removed), _) => "had it before, and it was moved or deleted".into(),
+            (Some(LeftOut::Removed), _) => {
+                "leaves it out, because it was moved, hidden or deleted".into()
+            }
         };
         Err(Error::conflict(format!(
             "file {wanted} was not stored: its camera folder {reason}; to add it anyway, use `althing file put --again`"
@@ -84,7 +89,7 @@ impl Delivered {
     }
 }
 
-/// An upload to a camera folder.
+/// An upload that may be left out.
 struct Arrival {
     context: Context,
     delivery: Delivery,
@@ -105,7 +110,7 @@ struct Plan {
 }
 
 impl Capsules {
-    /// Concludes `change`, which comes from [`seal`](Self::seal) or a copy. Outside camera folders, that is all.
+    /// Concludes `change`, which comes from [`seal`](Self::seal) or a copy, unless its file is left out.
     ///
     /// # Errors
     /// As [`commit`](Self::commit).
@@ -118,12 +123,42 @@ impl Capsules {
         let path = change.target.as_ref().ok_or_else(no_record)?.path.clone();
         // A worker prepares writes that it may not read, and a missing transaction would tell it of a receipt.
         let only_prepares = delivery.client_signs && !may(context, "get", &path);
+        if delivery.once
+            && let Some(left_out) =
+                self.leave_out_tidied(context, &change, &delivery).boxed().await?
+        {
+            return Ok(left_out);
+        }
         if !path.is_folder_marker() && !only_prepares && self.is_in_camera_folder(&path)? {
             return self.deliver_to_camera(context, change, delivery).await;
         }
         let change = change.expect(&path, delivery.if_revision);
         let change = self.conclude(context, change, delivery.client_signs).await?;
         Ok(Delivered { change, ..Delivered::default() })
+    }
+
+    /// Returns the answer to an upload of a photo that its sender has tidied away.
+    async fn leave_out_tidied(
+        self: &Arc<Self>,
+        context: &Context,
+        change: &Change,
+        delivery: &Delivery,
+    ) -> Result<Option<Delivered>> {
+        let Arrival { context, target, record, .. } =
+            Arrival::of(context.clone(), change, delivery.clone())?;
+        // The photo may have been hidden a moment ago, on another node.
+        self.trash.catch_up(Freshness::Linearizable).await?;
+        if delivery.again {
+            let forgetting = self.inspect(Freshness::Local, move |_, view| {
+                tidied::forget(view, &target.keys, &context.caller.key, record.sent_hash())
+            });
+            return self.commit_as_node(forgetting.await?).await.map(|()| None);
+        }
+        let found = self.inspect(Freshness::Local, move |this, view| {
+            this.tidied(view, &target.keys, &context, &target.path, record.sent_hash())
+        });
+        let left_out = Some(LeftOut::Removed);
+        Ok(found.await?.map(|it| Delivered { left_out, path: it.path, ..Delivered::default() }))
     }
 
     /// Boxed, to keep it out of the future of every put.
@@ -212,7 +247,7 @@ impl Arrival {
                  `althing file put`, which keeps both there"
             )));
         }
-        let kept = memory.kept_copy(wanted, sent_hash(&self.record), &verdict)?;
+        let kept = memory.kept_copy(wanted, self.record.sent_hash(), &verdict)?;
         let mut receipts = memory.content_receipt(wanted, &self.record, &verdict)?;
         if let Sender::SyncClient { device, spelled } = &self.delivery.sender {
             let client = SyncClient::new(&self.context, device.as_deref());
@@ -232,7 +267,7 @@ impl Arrival {
     }
 
     fn judge(&self, memory: &Memory<'_>) -> Result<Verdict> {
-        let hash = sent_hash(&self.record);
+        let hash = self.record.sent_hash();
         // A person who may not read cannot be told that the upload was left out.
         let is_plain = !matches!(self.delivery.sender, Sender::SyncClient { .. })
             && (is_transient(&self.target.path) || !may(&self.context, "get", &self.target.path));

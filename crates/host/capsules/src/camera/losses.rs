@@ -1,7 +1,7 @@
 //! Photos that must be sent again: those whose chunks are lost, and deleted ones that a person wants back.
 
 use super::{
-    contents::{ContentReceipt, Slot, Verdict, is_transient, sent_hash},
+    contents::{ContentReceipt, Slot, Verdict, is_transient},
     folders::Memory,
     manage::no_camera_folder,
     names::NameReceipt,
@@ -116,7 +116,7 @@ impl Memory<'_> {
         lost: &Found,
         verdict: &Verdict,
     ) -> Result<Slot> {
-        let hash = sent_hash(&lost.record);
+        let hash = lost.record.sent_hash();
         if let Some(path) = verdict.path() {
             return self.slot(path, hash);
         }
@@ -164,7 +164,7 @@ impl Memory<'_> {
         let mut present = HashSet::new();
         kv::each(self.view, "/", None, |key, stored| {
             if let Ok(Some(record)) = Record::open(&self.keys, &key, &stored.value) {
-                present.insert(Hash::of(sent_hash(&record).as_bytes()));
+                present.insert(Hash::of(record.sent_hash().as_bytes()));
             }
             Ok(ControlFlow::Continue(()))
         })?;

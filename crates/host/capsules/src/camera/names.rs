@@ -3,7 +3,7 @@
 use super::{
     SyncClient,
     clients::Identity,
-    contents::{Verdict, is_transient, sent_hash},
+    contents::{Verdict, is_transient},
     folders::{Camera, Memory},
     sealed,
 };
@@ -58,7 +58,7 @@ impl NameReceipt {
         let details = &record.details;
         Self {
             size: record.size(),
-            hash: sent_hash(record).into(),
+            hash: record.sent_hash().into(),
             etag: details.sent.as_ref().map_or(&details.etag, |(_, etag)| etag).clone(),
             content_type: details.content_type.clone(),
             metadata: details.metadata.clone(),

@@ -2,9 +2,10 @@
 //! name. One that cannot follow stays, and does not stop the move.
 
 use super::{
-    Accompanied, Audiences, CompanionFinder, FileMove, Route, copies::may_write, step::fit_together,
+    Accompanied, Audiences, CompanionFinder, FileMove, Route, Turn, copies::may_write,
+    step::fit_together,
 };
-use crate::{Change, access::may};
+use crate::{Change, FolderPath, access::may};
 use althing_media_kinds::MediaKind;
 use althing_protocol::Result;
 use althing_realm::Freshness;
@@ -12,25 +13,21 @@ use althing_realm::Freshness;
 impl FileMove {
     /// Keeps the caller's parallel moves of a photo and of its companions apart. Other moves do not wait.
     pub(super) async fn wait_for_related_moves(&mut self) {
-        let (Some(route), Some(finder)) = (&self.route, self.capsules.finder()) else {
-            return;
-        };
-        if self.turn.is_some() {
-            return;
-        }
+        let Some(finder) = self.capsules.finder().filter(|_| self.turn.is_none()) else { return };
+        let route = &self.route;
         let turn = self.capsules.hiding.turn_of(self.context.caller.key);
         if finder.photo_of(&route.from).is_some() {
-            self.shared_turn.replace(turn.read_owned().await);
+            self.turn = Some(Turn::Shared { _held: turn.read_owned().await });
         } else if self.own_routes(&*finder, route).await.is_ok_and(|it| !it.is_empty()) {
-            self.turn = Some(turn.write_owned().await);
+            self.turn = Some(Turn::Alone { _held: turn.write_owned().await });
         }
     }
 
     /// Like [`Self::with_companions`], but a photo that is not being hidden takes its own files along too.
     pub(super) async fn with_followers(&self, change: Change) -> Result<Accompanied> {
-        let Self { capsules, route, .. } = self;
+        let Self { capsules, route: photo, .. } = self;
         let mut all = self.with_companions(change).await?;
-        let (Some(photo), Some(finder)) = (route, capsules.finder()) else { return Ok(all) };
+        let Some(finder) = capsules.finder() else { return Ok(all) };
         if !capsules.would_hide(&photo.from, &photo.to)?
             && let Err(error) = self.add_followers(&*finder, photo, &mut all).await
         {
@@ -44,7 +41,14 @@ impl FileMove {
         if MediaKind::of_name(&photo.from).is_none() || MediaKind::of_name(&photo.to).is_none() {
             return Ok(Vec::new());
         }
-        finder.own_routes(&self.context, photo).await
+        if !self.is_return {
+            return finder.own_routes(&self.context, photo).await;
+        }
+        // A companion that lies elsewhere was hidden by another step, which this one does not undo.
+        let beside = FolderPath::new(photo.from.rsplit_once('/').map_or("", |(folder, _)| folder));
+        let mut routes = finder.routes(&self.context, photo).await?;
+        routes.retain(|route| beside.contains(&route.from));
+        Ok(routes)
     }
 
     async fn add_followers(

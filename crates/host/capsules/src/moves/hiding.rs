@@ -12,7 +12,7 @@ use althing_protocol::{Error, PublicKey, Result, SYS, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, kv};
 use futures::{FutureExt, future::BoxFuture};
 use parking_lot::Mutex;
-use std::{collections::HashMap, sync::Arc};
+use std::{collections::HashMap, iter, sync::Arc};
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 
 /// The highest number that is tried for a companion whose name is taken.
@@ -24,28 +24,35 @@ pub(crate) struct HidingState {
     /// A caller's parallel requests take turns, or those for a photo and for its preview would conflict.
     turns: Mutex<HashMap<PublicKey, Arc<RwLock<()>>>>,
     /// By the companion's old path.
-    taken_along: RecentDestinations,
+    pub(super) taken_along: RecentDestinations,
 }
 
 impl HidingState {
-    pub(super) fn turn_of(&self, caller: PublicKey) -> Arc<RwLock<()>> {
+    pub(crate) fn turn_of(&self, caller: PublicKey) -> Arc<RwLock<()>> {
         let mut turns = self.turns.lock();
         turns.retain(|_, turn| Arc::strong_count(turn) > 1);
         Arc::clone(turns.entry(caller).or_default())
     }
 }
 
-/// One file's move or deletion, which may hide it. Keep this until the change is committed.
+/// A caller's turn, which lasts until this is dropped.
+pub(crate) enum Turn {
+    /// For a photo that takes other files along.
+    Alone { _held: OwnedRwLockWriteGuard<()> },
+    /// Ordinary deletes and moves run together, but not while a photo takes their files along.
+    Shared { _held: OwnedRwLockReadGuard<()> },
+}
+
+/// One file's move, which may hide it. Keep this until the change is committed.
 pub struct FileMove {
     pub(super) capsules: Arc<Capsules>,
     pub(super) context: Context,
-    /// `None` for a delete that hides no photo.
-    pub(super) route: Option<Route>,
+    pub(super) route: Route,
     /// The move of the folder around the file, if this is a part of it.
     pub(super) folder: Option<Route>,
-    pub(super) turn: Option<OwnedRwLockWriteGuard<()>>,
-    /// Ordinary deletes run together, but not while a photo takes their files along.
-    pub(super) shared_turn: Option<OwnedRwLockReadGuard<()>>,
+    /// Whether the file is being unhidden, and so takes back all that was hidden with it.
+    pub(super) is_return: bool,
+    pub(super) turn: Option<Turn>,
 }
 
 /// A change that also moves a photo's companions.
@@ -67,47 +74,57 @@ impl Capsules {
         let route = Route { from: path::rooted(from), to: path::rooted(to) };
         let mut turn = None;
         if self.would_hide(&route.from, &route.to)? {
-            turn = Some(self.hiding.turn_of(context.caller.key).write_owned().await);
+            turn = Some(Turn::Alone {
+                _held: self.hiding.turn_of(context.caller.key).write_owned().await,
+            });
         }
         let context = Context { read: Freshness::Local, ..context.clone() };
         Ok(FileMove {
             capsules: Arc::clone(self),
             context,
-            route: Some(route),
+            route,
             folder: None,
+            is_return: false,
             turn,
-            shared_turn: None,
         })
     }
 
-    /// Begins the deletion of `path`, which completes a move if the caller has a private copy of the file. Returns
-    /// `None` if nothing is private. Reads the local state, so call it after [`Self::remove`].
-    pub async fn move_ended_by_delete(
+    /// Adds to `removal`, which takes the file from `path`, all that a deletion entails. Reads the local state, which must
+    /// be as new as `removal`.
+    pub async fn as_deletion(
         self: &Arc<Self>,
         context: &Context,
         path: &str,
-    ) -> Result<Option<FileMove>> {
+        mut removal: Change,
+    ) -> Result<Change> {
         if !self.has_private_folders()? {
+            return Ok(removal);
+        }
+        let Some(copy) = self.hidden_copy(context, path).await? else {
+            removal.turns.push(Turn::Shared {
+                _held: self.hiding.turn_of(context.caller.key).read_owned().await,
+            });
+            return Ok(removal);
+        };
+        let file = self.begin_move(context, path, &copy).await?;
+        let mut change = file.with_companions(removal).await?.change;
+        change.turns.extend(file.turn);
+        Ok(change)
+    }
+
+    /// The caller's private copy of the photo at `path`. Deleting the photo then completes a move.
+    pub(crate) async fn hidden_copy(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+    ) -> Result<Option<String>> {
+        if MediaKind::of_name(path).is_none() || !self.has_private_folders()? {
             return Ok(None);
         }
-        if MediaKind::of_name(path).is_some() {
-            let copy = match self.private_copy(context, path).boxed().await? {
-                None => self.earlier_hidden_copy(context, path).boxed().await?,
-                copy => copy,
-            };
-            if let Some(copy) = copy {
-                return self.begin_move(context, path, &copy).await.map(Some);
-            }
+        match self.private_copy(context, path).boxed().await? {
+            None => self.earlier_hidden_copy(context, path).boxed().await,
+            copy => Ok(copy),
         }
-        let turn = self.hiding.turn_of(context.caller.key).read_owned().await;
-        Ok(Some(FileMove {
-            capsules: Arc::clone(self),
-            context: context.clone(),
-            route: None,
-            folder: None,
-            turn: None,
-            shared_turn: Some(turn),
-        }))
     }
 
     /// Begins the move of one `file` of a `folder`. It takes no turn, because a step has many of these at once.
@@ -120,10 +137,10 @@ impl Capsules {
         FileMove {
             capsules: Arc::clone(self),
             context: Context { read: Freshness::Local, ..context.clone() },
-            route: Some(file),
+            route: file,
             folder: Some(folder.clone()),
+            is_return: false,
             turn: None,
-            shared_turn: None,
         }
     }
 
@@ -173,7 +190,7 @@ impl Capsules {
 impl FileMove {
     /// If the file has already made this move along with its photo, returns its revision at the new path.
     pub async fn done_at(&self) -> Result<Option<u64>> {
-        let Some(Route { from, to }) = &self.route else { return Ok(None) };
+        let Route { from, to } = &self.route;
         if self.capsules.hiding.taken_along.get(&self.context, from).as_ref() != Some(to) {
             return Ok(None);
         }
@@ -194,9 +211,9 @@ impl FileMove {
     }
 
     async fn add_companions(&self, change: Change) -> Result<Accompanied> {
-        let Self { capsules, context, route, .. } = self;
+        let Self { capsules, context, route: photo, .. } = self;
         let mut all = Accompanied { change, companions: Vec::new() };
-        let (Some(photo), Some(finder)) = (route, capsules.finder()) else { return Ok(all) };
+        let Some(finder) = capsules.finder() else { return Ok(all) };
         if MediaKind::of_name(&photo.from).is_none()
             || !capsules.would_hide(&photo.from, &photo.to)?
         {
@@ -266,12 +283,7 @@ impl FileMove {
     ) -> Result<Change> {
         let Self { capsules, context, .. } = self;
         let wanted = FilePath::parse(wanted)?;
-        let (stem, extension) = wanted.split_extension();
-        for number in 1..=NUMBER_MAX {
-            let to = match number {
-                1 => wanted.to_string(),
-                _ => format!("{stem} ({number}){extension}"),
-            };
+        for to in numbered(&wanted) {
             let change = match capsules.records.fetch(context.read, &to).await? {
                 Some(copy) => {
                     if !is_copy(&copy, file)
@@ -279,7 +291,7 @@ impl FileMove {
                     {
                         continue;
                     }
-                    let removal = capsules.remove(context, &file.path).await?;
+                    let removal = capsules.unlink(context, &file.path).await?;
                     removal.expect(&file.path, Some(file.revision)).expect(&to, Some(copy.revision))
                 }
                 None => {
@@ -294,7 +306,7 @@ impl FileMove {
             capsules.hiding.taken_along.insert(context, &file.path, &to);
             return Ok(change);
         }
-        Err(Error::conflict(format!("{wanted} is taken, also with numbers; choose another folder")))
+        Err(all_taken(&wanted))
     }
 
     /// Whether `path` holds a value, or will get a file of the moving folder.
@@ -309,6 +321,17 @@ impl FileMove {
         });
         is_taken.await
     }
+}
+
+/// `wanted`, and then the names to try if that is taken.
+pub(super) fn numbered(wanted: &FilePath) -> impl Iterator<Item = String> + Send {
+    let (stem, extension) = wanted.split_extension();
+    let others = (2..=NUMBER_MAX).map(move |number| format!("{stem} ({number}){extension}"));
+    iter::once(wanted.to_string()).chain(others)
+}
+
+pub(super) fn all_taken(wanted: &str) -> Error {
+    Error::conflict(format!("{wanted} is taken, also with numbers; choose another folder"))
 }
 
 fn is_copy(copy: &Found, original: &Found) -> bool {

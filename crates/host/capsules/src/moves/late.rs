@@ -7,7 +7,7 @@ use crate::{Capsules, Change, keys::Keys, path::composed, put::Target};
 use althing_media_kinds::MediaKind;
 use althing_operations::Context;
 use althing_protocol::{Cause, Error, Result};
-use althing_realm::{Freshness, kv};
+use althing_realm::{Freshness, View, kv};
 use futures::FutureExt;
 use std::sync::Arc;
 
@@ -92,13 +92,16 @@ impl Capsules {
         Ok(self.adopt_private_twin(context, &file, &twin).await?.then_some(hidden_at))
     }
 
-    /// Returns the private path to which `photo` was last moved.
     async fn hidden_at(self: &Arc<Self>, keys: &Arc<Keys>, photo: &str) -> Result<Option<String>> {
-        let keys = Arc::clone(keys);
-        let key = key(&keys, photo);
-        let mark = self.inspect(Freshness::Local, move |_, view| {
-            kv::get(view, &key)?.map_or(Ok(None), |it| keys.unseal(key.as_bytes(), &it.value))
-        });
-        Ok(mark.await?.map(|path| String::from_utf8_lossy(&path).into_owned()))
+        let (keys, photo) = (Arc::clone(keys), photo.to_owned());
+        self.inspect(Freshness::Local, move |_, view| hidden_at(view, &keys, &photo)).await
     }
+}
+
+/// Returns the private path to which `photo` was last moved. Blocks.
+pub(crate) fn hidden_at(view: &View, keys: &Keys, photo: &str) -> Result<Option<String>> {
+    let key = key(keys, photo);
+    let mark =
+        kv::get(view, &key)?.map_or(Ok(None), |it| keys.unseal(key.as_bytes(), &it.value))?;
+    Ok(mark.map(|path| String::from_utf8_lossy(&path).into_owned()))
 }

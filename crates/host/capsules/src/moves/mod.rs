@@ -5,6 +5,7 @@
 //!   audience   compares the readers of two paths
 //!   check      predicts what a move would replace and expose
 //!   step       moves the files that fit into one transaction
+//!   hide       finds the routes into a hidden folder, and back
 //!   hiding     takes a photo's companions along into a private folder, or refuses to hide it
 //!   following  takes its own previews and sidecars along in any other move
 //!   finder     asks the media feature for those companions
@@ -21,6 +22,7 @@ mod check;
 pub(crate) mod copies;
 mod finder;
 mod following;
+mod hide;
 mod hiding;
 pub(crate) mod late;
 mod recent;
@@ -33,9 +35,11 @@ pub use check::MoveCheck;
 pub use copies::CopiedFile;
 pub(crate) use finder::AttachedFinder;
 pub use finder::CompanionFinder;
-pub(crate) use hiding::HidingState;
+pub use hide::{HideInput, HideStep, UnhideInput};
 pub use hiding::{Accompanied, FileMove};
+pub(crate) use hiding::{HidingState, Turn};
 pub use route::Route;
+pub(crate) use step::fit_together;
 pub use step::{MoveFailure, MoveInput, MoveStep};
 pub use ties::{FormerCompanion, Kinship, Tie};
 pub(crate) use ties::{

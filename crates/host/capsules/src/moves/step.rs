@@ -50,7 +50,7 @@ pub struct MoveInput {
     pub sign: bool,
 }
 
-/// One transaction of a move.
+/// One transaction of a move, or of moving a folder to the trash.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct MoveStep {
     /// The old paths of the moved files, including those that follow a photo.
@@ -72,9 +72,26 @@ impl MoveStep {
         self.paths.push(file.path.clone());
         self.bytes += file.record.size();
     }
+
+    /// Counts a `file` of a folder, so that the next step begins behind it.
+    pub(crate) fn advance(&mut self, file: &Found) {
+        self.count(file);
+        self.next = Some(file.path.clone());
+    }
+
+    /// Passes over a `file` of a folder, which must not hold up those behind it for ever. An outage would fail them all.
+    pub(crate) fn skip(&mut self, file: &Found, error: Error) -> Result<()> {
+        if error.kind == Kind::Unavailable {
+            return Err(error);
+        }
+        let (path, kind) = (file.path.clone(), error.kind.to_string());
+        self.next = Some(path.clone());
+        self.failures.push(MoveFailure { path, kind, message: error.message });
+        Ok(())
+    }
 }
 
-/// A file that could not be moved.
+/// A file that could not be moved or deleted.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MoveFailure {
     /// Its path.
@@ -97,6 +114,17 @@ impl Capsules {
         input: &MoveInput,
         along: impl Fn(Route) -> F,
     ) -> Result<MoveStep> {
+        self.move_or_return(context, input, false, along).await
+    }
+
+    /// See [`FileMove::is_return`].
+    pub(super) async fn move_or_return<F: Future<Output = Result<Change>>>(
+        self: &Arc<Self>,
+        context: &Context,
+        input: &MoveInput,
+        is_return: bool,
+        along: impl Fn(Route) -> F,
+    ) -> Result<MoveStep> {
         // A stale read could miss a link or a private folder.
         let context = &Context { read: Freshness::Linearizable, ..context.clone() };
         let route = Route { from: input.from.clone(), to: input.to.clone() };
@@ -107,6 +135,7 @@ impl Capsules {
         let mut single = None;
         if !route.is_folder() {
             let mut file = self.begin_move(context, &route.from, &route.to).await?;
+            file.is_return = is_return;
             file.wait_for_related_moves().boxed().await;
             if file.done_at().await?.is_some() {
                 return Ok(MoveStep::default());
@@ -175,12 +204,7 @@ impl Capsules {
                     step.count(source);
                     planned.companions.iter().for_each(|companion| step.count(companion));
                 }
-                // One bad file must not hold up those behind it for ever.
-                Err(error) if route.is_folder() && error.kind != Kind::Unavailable => {
-                    let kind = error.kind.to_string();
-                    let message = error.message;
-                    step.failures.push(MoveFailure { path: from.clone(), kind, message });
-                }
+                Err(error) if route.is_folder() => step.skip(source, error)?,
                 Err(error) => return Err(error),
             }
             step.next = route.is_folder().then(|| from.clone());
@@ -219,7 +243,7 @@ impl Capsules {
 }
 
 /// Whether two changes can share a transaction.
-pub(super) fn fit_together(one: &Change, other: &Change) -> bool {
+pub(crate) fn fit_together(one: &Change, other: &Change) -> bool {
     let writes = || one.txn.writes.iter().chain(&other.txn.writes);
     let bytes: usize =
         writes().map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len)).sum();

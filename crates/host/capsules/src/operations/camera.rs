@@ -193,7 +193,10 @@ pub struct CameraPutInput {
     pub metadata: BTreeMap<String, String>,
     /// Write only if the path is at this revision. Without it, a camera folder numbers a name that is taken.
     pub if_revision: Option<u64>,
-    /// Store the file even if the camera folder has received it before.
+    /// In any folder, leave a photo or video out if the caller has hidden, deleted or moved the same one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub once: bool,
+    /// Store the file even if it would be left out.
     #[serde(default)]
     pub again: bool,
     /// Return the transaction for the client to sign.
@@ -204,7 +207,17 @@ pub struct CameraPutInput {
 impl From<PutInput> for CameraPutInput {
     fn from(input: PutInput) -> Self {
         let PutInput { path, upload, size, content_type, metadata, if_revision, sign } = input;
-        Self { path, upload, size, content_type, metadata, if_revision, again: false, sign }
+        Self {
+            path,
+            upload,
+            size,
+            content_type,
+            metadata,
+            if_revision,
+            once: false,
+            again: false,
+            sign,
+        }
     }
 }
 

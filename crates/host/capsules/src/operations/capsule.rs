@@ -2,11 +2,13 @@
 
 use super::{camera::CameraPutInput, on_sys, with};
 use crate::{
-    Attributes, Capsule, Capsules, Concluded, INGEST_SOURCE, Received, Selection, Upload, UploadId,
+    Attributes, Capsule, Capsules, Concluded, DeleteInput, INGEST_SOURCE, Received, Selection,
+    Upload, UploadId,
     access::{SEAL, need, write_need},
     api,
     camera::{Delivered, Delivery},
     limits::PATHS_SHOWN_MAX,
+    moves::MoveStep,
     path::rooted,
 };
 use althing_operations::{Context, Nothing, Operation, Paths, RequiredGrant};
@@ -90,6 +92,15 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
             with(capsules, remove),
         ).paths(&["path"])
         .example(json!({"path": "/photos/a.jpg"})),
+        Operation::local_action(
+            api::FOLDER_REMOVE,
+            "Moves a folder to the trash, one transaction a call. Also requires sys/list.",
+            on_sys("delete").at("path"),
+            // Each file needs its grant, and one that lacks it is reported.
+            |_: &DeleteInput| Ok(None::<RequiredGrant>),
+            with(capsules, remove_folder),
+        ).paths(Paths::of(&["path"]).resumed_at("after"))
+        .example(json!({"path": "/photos/trip"})),
         Operation::needing(
             api::CAPSULE_CONFIRM,
             "Completes a change that the client has signed. Success means that the node kept the chunks until now.",
@@ -234,11 +245,12 @@ pub(super) async fn finish_upload(
         content_type,
         metadata,
         if_revision,
+        once,
         again,
         sign,
     } = input;
     let attributes = Attributes { content_type, metadata, etag: None };
-    let delivery = Delivery { again, if_revision, client_signs: sign, ..Delivery::default() };
+    let delivery = Delivery { once, again, if_revision, client_signs: sign, ..Delivery::default() };
     let path = &path;
     let write = |received: Received| async move {
         if attributes.metadata.contains_key(INGEST_SOURCE) {
@@ -301,12 +313,16 @@ async fn remove(
     input: RemoveInput,
 ) -> Result<Concluded> {
     let path = rooted(&input.path);
-    let mut change = capsules.remove(&context, &path).await?.expect(&path, input.if_revision);
-    let moving = capsules.move_ended_by_delete(&context, &path).await?;
-    if let Some(file) = &moving {
-        change = file.with_companions(change).await?.change;
-    }
+    let change = capsules.remove(&context, &path).await?.expect(&path, input.if_revision);
     capsules.conclude(&context, change, input.sign).await
+}
+
+async fn remove_folder(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: DeleteInput,
+) -> Result<MoveStep> {
+    capsules.delete_folder(&context, &input).await
 }
 
 /// Confirms that the client has submitted a prepared transaction.

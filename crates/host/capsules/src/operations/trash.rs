@@ -160,6 +160,9 @@ pub struct TrashStep {
     /// The first 100 of their paths.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hidden_paths: Vec<String>,
+    /// Files that were not restored because they had left the folder before it was deleted. `all` restores them too.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub earlier: u64,
     /// Those of `paths` whose files had become private, and that others now see again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exposed: Vec<String>,
@@ -194,6 +197,9 @@ pub struct UndeleteInput {
     /// For a folder, also restore the files that have become private, so that its readers see them again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub widen: bool,
+    /// For a folder, also restore what it had lost before it was deleted, and the old versions of renamed files.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub all: bool,
     /// Restore only the version of `path` with this UUID prefix.
     pub version: Option<String>,
     /// For each path, the first version that was deleted or replaced at this time or later.
@@ -212,10 +218,11 @@ async fn undelete(
     context: Context,
     input: UndeleteInput,
 ) -> Result<TrashStep> {
-    let UndeleteInput { path, replace, widen, version, since_us, snapshot, after, sign } = input;
+    let UndeleteInput { path, replace, widen, all, version, since_us, snapshot, after, sign } =
+        input;
     let filter = Filter { path: rooted(&path), exact: version.is_some(), after };
     context.allow(&need("get", &filter.path)).await?;
-    let choice = Choice { snapshot, version, since_us, replace, widen };
+    let choice = Choice { snapshot, version, since_us, replace, widen, all };
     let plan = capsules.trash.undelete(&context, filter, choice).await?;
     let change = capsules.conclude(&context, plan.change, sign).await?;
     // A leftover version is harmless: listings hide it while the same capsule is at its path.
@@ -232,6 +239,7 @@ async fn undelete(
         taken: plan.occupied.into_iter().take(PATHS_SHOWN_MAX).collect(),
         hidden: plan.hidden.len() as u64,
         hidden_paths: plan.hidden.into_iter().take(PATHS_SHOWN_MAX).collect(),
+        earlier: plan.earlier,
         exposed: plan.exposed,
         spared: BTreeSet::new(),
         earlier_paths: BTreeSet::new(),

@@ -6,9 +6,10 @@ use super::{
     hidden,
     private_drops::PrivateDrops,
     release::Marker,
+    tidied::{self, Tidying},
 };
 use crate::{
-    Change, attached,
+    Change, attached, hidden_folder,
     keys::Keys,
     maintenance::Place,
     mount,
@@ -18,7 +19,7 @@ use crate::{
 };
 use althing_machine::capsules::{AtPath, Dropped};
 use althing_operations::text::encode_base64;
-use althing_protocol::Result;
+use althing_protocol::{PublicKey, Result};
 use althing_realm::View;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -73,6 +74,7 @@ pub(super) struct Entry<'a> {
     keys: &'a Keys,
     index: u64,
     time_us: u64,
+    author: Option<PublicKey>,
     /// Dropped values, grouped by the file they belong to.
     old: HashMap<&'a str, Vec<&'a AtPath>>,
     new: HashMap<&'a str, Record>,
@@ -96,7 +98,19 @@ impl<'a> Entry<'a> {
         let new: HashMap<_, _> =
             dropped.new.iter().filter_map(|it| Some((it.path.as_str(), open(keys, it)?))).collect();
         let new_ids = new.values().map(|record| record.details.id).collect();
-        Self { records, view, keys, index, time_us: dropped.time_us, old, new, new_ids, later }
+        let author = PublicKey::try_from(dropped.author.as_slice()).ok();
+        Self {
+            records,
+            view,
+            keys,
+            index,
+            time_us: dropped.time_us,
+            author,
+            old,
+            new,
+            new_ids,
+            later,
+        }
     }
 
     /// Adds a delete marker to `change`, if `old` was deleted under versioning.
@@ -113,7 +127,7 @@ impl<'a> Entry<'a> {
         Ok(change.put(&marker.key(), marker.seal(self.keys)?))
     }
 
-    /// Adds the trashed record and a moved-to-private marker to `change`, as applicable.
+    /// Adds the trashed record, and the marks that it was hidden or tidied, to `change`, as applicable.
     pub(super) fn add_record(
         &self,
         mut change: Change,
@@ -126,12 +140,32 @@ impl<'a> Entry<'a> {
         {
             change = change.put(&key, Vec::new());
         }
-        if let Some(version) = Version::of(position, record)
-            && (version.until_us > version.dropped_us || snapshots.have(&version))
+        let Some(version) = Version::of(position, record) else { return Ok(change) };
+        if let Some(author) = &self.author
+            && version.is_file()
+            && !self.new.contains_key(&*version.path)
+            && tidied::is_photo(&version.path, record)
         {
+            change = change.and(tidied::note(self.keys, author, record, self.tidying(&version)?)?);
+        }
+        if version.until_us > version.dropped_us || snapshots.have(&version) {
             change = change.put(&position.key(), record.seal(self.keys, &position.seal())?);
         }
         Ok(change)
+    }
+
+    /// What this entry has done with the file of `version`, which has left its path.
+    fn tidying(&self, version: &Version) -> Result<Tidying> {
+        let privacy = self.records.realm.privacy()?;
+        let is_in_hidden = |path| hidden_folder::contains(&privacy, path);
+        Ok(match &version.fate {
+            Some(Fate::MovedTo(to)) if hides(&privacy, &version.path, to) || is_in_hidden(to) => {
+                Tidying::Hidden
+            }
+            _ if self.new_ids.contains(&version.id) => Tidying::Moved,
+            _ if is_in_hidden(&version.path) => Tidying::Hidden,
+            _ => Tidying::Deleted,
+        })
     }
 
     /// Whether `record`'s file went to a private path that has fewer readers.

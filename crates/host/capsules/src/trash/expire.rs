@@ -34,6 +34,7 @@ impl Trash {
         });
         let Due { expired, surplus } = due.await?;
         self.remove(&expired).await?;
+        self.expire_deletions().await?;
         self.cut(&surplus).await
     }
 

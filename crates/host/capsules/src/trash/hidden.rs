@@ -2,8 +2,6 @@
 //!
 //! The next ingest would see the file as missing, and its user may lack access to the private folder. The move is
 //! therefore recorded under a hashed key that reveals neither path.
-//!
-//! This is all that an ordinary folder remembers. A [camera folder](crate::camera) remembers every file, on every route.
 
 use super::{Fate, Trash};
 use crate::record::Record;
@@ -18,10 +16,9 @@ const HIDDEN: &str = "/.althing/nodes/hidden/";
 
 /// Returns the moved-to-private marker key for `record`, or `None` if it was not ingested.
 pub(super) fn key(record: &Record) -> Option<String> {
-    let details = &record.details;
-    let source = details.metadata.get(INGEST_SOURCE)?;
+    let source = record.details.metadata.get(INGEST_SOURCE)?;
     // Include the content hash, since scanners may reuse file names.
-    let content = details.sent.as_ref().map_or(&details.hash, |(hash, _)| hash);
+    let content = record.sent_hash();
     Some(format!("{HIDDEN}{}", Hash::of(format!("{source} {content}").as_bytes())))
 }
 

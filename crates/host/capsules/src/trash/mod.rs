@@ -4,6 +4,7 @@
 //!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select, check ─> undelete
 //!                                                  ├─> destroy    at an owner's request
 //!                                                  ├─> carry      along with a moved folder
+//!                                                  ├─> folders    tell a folder's deletion from earlier ones
 //!                                                  ├─> expire     after the retention period
 //!                                                  ├─> evict      early, when a disk is full: care/collect/room
 //!                                                  ├─> snapshots  retain a point in time
@@ -25,6 +26,7 @@ mod edits;
 mod entry;
 mod expire;
 mod fill;
+mod folders;
 mod hidden;
 mod history;
 mod lineage;
@@ -33,6 +35,7 @@ mod release;
 mod saves;
 mod select;
 mod snapshots;
+pub(crate) mod tidied;
 mod undelete;
 mod versioning;
 mod versions;

@@ -160,7 +160,6 @@ impl Capsules {
 
         let effect = self.trash.effect_of_removing(path, present.as_ref(), id);
         let is_present = version.position == Position::LAST;
-        let mut moving = None;
         let change = match &effect {
             PathEffect::Unchanged => {
                 self.hide_if_moved(context, &version).await?;
@@ -175,15 +174,9 @@ impl Capsules {
                 }
                 Some(self.trash.promotion(context, previous.clone()).await?)
             }
-            PathEffect::Delete => {
-                moving = self.move_ended_by_delete(context, path).await?;
-                Some(self.remove(context, path).await?)
-            }
+            PathEffect::Delete => Some(self.remove(context, path).await?),
         };
-        if let Some(mut change) = change {
-            if let Some(file) = &moving {
-                change = file.with_companions(change).await?.change;
-            }
+        if let Some(change) = change {
             let revision = present.as_ref().map_or(0, |found| found.revision);
             let index = self.commit(context, change.expect(path, Some(revision))).await?;
             self.trash.catch_up(Freshness::Linearizable).await?;

@@ -1,8 +1,11 @@
 //! Restores trashed versions. They can only be restored to their original path, so its grants and policy always apply.
 
-use super::{Fate, Filter, Origin, Position, Snapshots, Trash, Version, VersionCheck, record};
+use super::{
+    Fate, Filter, Origin, Position, Snapshots, Trash, Version, VersionCheck,
+    folders::FolderDeletion, record,
+};
 use crate::{
-    Change,
+    Change, FolderPath,
     access::{SEAL, may},
     attached,
     keys::Keys,
@@ -25,9 +28,16 @@ pub(crate) struct Choice {
     pub(crate) replace: bool,
     /// Whether a folder also gets back the files that have become private.
     pub(crate) widen: bool,
+    /// Whether a folder also gets back what it no longer held when it was deleted.
+    pub(crate) all: bool,
 }
 
 impl Choice {
+    /// Whether the request asks for a folder as it was when it was deleted.
+    fn wants_last_state(&self) -> bool {
+        !self.all && self.snapshot.is_none() && self.since_us.is_none()
+    }
+
     /// The version to restore. None if no version matches, or if the match is already at the path.
     fn among<'a>(&self, newest_first: &'a [Version], present: Option<Uuid>) -> Option<&'a Version> {
         let id_prefix = self.version.as_deref().unwrap_or_default();
@@ -84,6 +94,8 @@ pub(crate) struct Undeletion {
     pub(crate) occupied: Vec<String>,
     /// Paths that are skipped because their files have become private.
     pub(crate) hidden: Vec<String>,
+    /// How many paths are skipped because their files had left the folder earlier.
+    pub(crate) earlier: u64,
     /// Those of `paths` whose files had become private.
     pub(crate) exposed: Vec<String>,
     pub(crate) next: Option<String>,
@@ -134,6 +146,12 @@ impl Trash {
         let snapshots = Snapshots::of(view)?;
         let mut plan = Undeletion::default();
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(plan) };
+        let deletions = FolderDeletion::within(view, &keys, &FolderPath::new(&filter.path))?;
+        // An overwritten version at a vacant path is the past of a file that has moved on.
+        let had_left = |version: &Version| {
+            version.fate == Some(Fate::Overwritten)
+                || deletions.iter().any(|it| it.follows(version))
+        };
         let all = self.restorable(view, filter, choice.snapshot.as_deref(), check)?;
         let mut all = all.map(|(_, version)| version).peekable();
         while let Some(newest) = all.next() {
@@ -154,6 +172,10 @@ impl Trash {
             let is_free = revision == 0;
             if !is_free && !choice.replace {
                 plan.occupied.push(path.to_string());
+                continue;
+            }
+            if is_free && *path != *filter.path && choice.wants_last_state() && had_left(version) {
+                plan.earlier += 1;
                 continue;
             }
             if self.is_hidden(version)? {

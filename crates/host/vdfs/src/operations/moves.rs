@@ -1,10 +1,10 @@
-//! Moving files and folders. The rules are in [`althing_capsules::moves`]; this module makes the UUIDs go along.
+//! Moving and hiding files and folders. The rules are in [`althing_capsules::moves`]; this module makes the UUIDs go along.
 
 use super::{by_place, on_sys};
 use crate::{Tree, api, entry::Loaded};
 use althing_capsules::{
     Change, mount,
-    moves::{MoveCheck, MoveInput, MoveStep, Route},
+    moves::{HideInput, HideStep, MoveCheck, MoveInput, MoveStep, Route, UnhideInput},
     path,
 };
 use althing_operations::{Context, Operation, Paths, with};
@@ -34,6 +34,22 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             with(tree, Tree::move_files),
         ).paths(Paths::of(&["from", "to"]).resumed_at("after"))
         .example(json!({"from": "/photos/trip/", "to": "/photos/Rome/"})),
+        Operation::local_action(
+            api::VDFS_HIDE,
+            "Moves a file or a folder into the hidden folder of the caller, one transaction a call.",
+            on_sys(&["get", "put", "delete"], "path"),
+            by_place,
+            with(tree, hide),
+        ).paths(Paths::of(&["path", "folder"]).resumed_at("after"))
+        .example(json!({"path": "/photos/a.jpg"})),
+        Operation::local_action(
+            api::VDFS_UNHIDE,
+            "Puts a hidden file or folder back where it was, one transaction a call. Others then see it again.",
+            on_sys(&["get", "put", "delete"], "path"),
+            by_place,
+            with(tree, unhide),
+        ).paths(Paths::of(&["path"]).resumed_at("after"))
+        .example(json!({"path": "/home/ann/hidden/photos/a.jpg"})),
     ]
 }
 
@@ -47,6 +63,14 @@ pub struct CheckMoveInput {
 
 async fn check(tree: Arc<Tree>, context: Context, input: CheckMoveInput) -> Result<MoveCheck> {
     tree.capsules.check_move(&context, &input.moves).await
+}
+
+async fn hide(tree: Arc<Tree>, context: Context, input: HideInput) -> Result<HideStep> {
+    tree.capsules.hide(&context, input, |route| tree.keep_id(route)).await
+}
+
+async fn unhide(tree: Arc<Tree>, context: Context, input: UnhideInput) -> Result<HideStep> {
+    tree.capsules.unhide(&context, input, |route| tree.keep_id(route)).await
 }
 
 impl Tree {

@@ -214,10 +214,8 @@ async fn delete(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<
             Ok((attached::removal(view, &entry.path)?, entry))
         });
         let (attached, entry) = found.await?;
-        let mut change = entry.guard().and(attached).delete(&entry.path);
-        if let Some(file) = tree.capsules.move_ended_by_delete(&context, &entry.path).await? {
-            change = file.with_companions(change).await?.change;
-        }
+        let removal = entry.guard().and(attached).delete(&entry.path);
+        let change = tree.capsules.as_deletion(&context, &entry.path, removal).await?;
         Ok((change, (entry.head.id, entry.path)))
     };
     tree.change(&context, prepare).await.map(Changed::from)

@@ -1,0 +1,207 @@
+//! Hides and unhides a file or a folder.
+//!
+//! What is hidden lies in a [hidden folder](crate::hidden_folder) under its whole old path. So nothing else needs to
+//! remember where it came from.
+
+use super::{
+    MoveInput, MoveStep, Route,
+    copies::may_write,
+    hiding::{all_taken, numbered},
+};
+use crate::{Capsules, Change, FilePath, FolderPath, HOMES, hidden_folder::SEGMENT, path};
+use althing_operations::Context;
+use althing_protocol::{Error, Kind, Result, is_prefix};
+use althing_realm::{Freshness, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// Where a file goes that lies directly in a hidden folder, as release 0.1.2 has put them.
+const USUAL_ORIGIN: &str = "/photos";
+
+/// A file or a folder to hide.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HideInput {
+    /// A file, or a folder with a trailing slash.
+    pub path: String,
+    /// One of the caller's private folders. Default: the one in `/home`. What is private already stays in its own.
+    pub folder: Option<String>,
+    /// The `next` value of the previous call.
+    pub after: Option<String>,
+    /// Return the transaction for the client to sign.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// A hidden file or folder.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct UnhideInput {
+    /// Its path in the hidden folder. That of a folder ends with a slash.
+    pub path: String,
+    /// The `next` value of the previous call.
+    pub after: Option<String>,
+    /// Return the transaction for the client to sign.
+    #[serde(default)]
+    pub sign: bool,
+}
+
+/// One transaction of hiding or unhiding.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct HideStep {
+    /// The new path of the file or folder. A file gets a number if its name is taken there.
+    pub to: String,
+    /// What has moved.
+    #[serde(flatten)]
+    pub moved: MoveStep,
+}
+
+impl Capsules {
+    /// Runs the next step of hiding. `along` is as in [`Self::move_step`].
+    ///
+    /// # Errors
+    /// `conflict` if the caller has no private folder, or the file is hidden already; any error of a move.
+    pub async fn hide<F: Future<Output = Result<Change>>>(
+        self: &Arc<Self>,
+        context: &Context,
+        HideInput { path, folder, after, sign }: HideInput,
+        along: impl Fn(Route) -> F,
+    ) -> Result<HideStep> {
+        let from = path::rooted(&path);
+        if from == "/" {
+            return Err(Error::invalid("path: is the whole house; name a file or a folder"));
+        }
+        let own = self.own_private_folders(context).await?;
+        if split_hidden(&own, &from).is_some() {
+            return Err(Error::conflict(format!(
+                "{from}: is hidden already; `althing file unhide` puts it back"
+            )));
+        }
+        let to =
+            format!("{}{SEGMENT}{}", hiding_place(&own, &from, folder.as_deref())?, &from[1..]);
+        let input = MoveInput { from, to, after, sign, ..MoveInput::default() };
+        self.move_beside_others(context, input, false, along).await
+    }
+
+    /// Runs the next step of putting a hidden file or folder back, where the readers of that place see it again.
+    ///
+    /// # Errors
+    /// `invalid` unless the path is in a hidden folder of the caller; any error of a move.
+    pub async fn unhide<F: Future<Output = Result<Change>>>(
+        self: &Arc<Self>,
+        context: &Context,
+        UnhideInput { path, after, sign }: UnhideInput,
+        along: impl Fn(Route) -> F,
+    ) -> Result<HideStep> {
+        let from = path::rooted(&path);
+        let own = self.own_private_folders(context).await?;
+        let to = match split_hidden(&own, &from) {
+            None | Some("") => {
+                return Err(Error::invalid(format!(
+                    "{from}: is nothing that you have hidden; name a file or a folder below PRIVATE-FOLDER{SEGMENT}"
+                )));
+            }
+            Some(name) if !name.contains('/') => format!("{USUAL_ORIGIN}/{name}"),
+            Some(origin) => format!("/{origin}"),
+        };
+        let input = MoveInput { from, to, widen: true, after, sign, ..MoveInput::default() };
+        self.move_beside_others(context, input, true, along).await
+    }
+
+    /// The private folders in which the caller may write, without their final slashes.
+    async fn own_private_folders(&self, context: &Context) -> Result<BTreeSet<String>> {
+        self.realm.view(Freshness::Linearizable).await?;
+        let privacy = self.realm.privacy()?;
+        let own = privacy.folders().filter(|it| may_write(context, "put", &FolderPath::new(it)));
+        Ok(own.map(str::to_owned).collect())
+    }
+
+    /// Moves without replacing anything.
+    async fn move_beside_others<F: Future<Output = Result<Change>>>(
+        self: &Arc<Self>,
+        context: &Context,
+        mut input: MoveInput,
+        is_return: bool,
+        along: impl Fn(Route) -> F,
+    ) -> Result<HideStep> {
+        if !input.from.ends_with('/') {
+            input.to = self.free_name(context, &input.to).await?;
+        }
+        match self.move_or_return(context, &input, is_return, along).await {
+            Ok(moved) => Ok(HideStep { to: input.to, moved }),
+            // A selection may name a photo and its raw file, which goes along with the photo.
+            Err(error) if error.kind == Kind::NotFound => {
+                let Some(to) = self.hiding.taken_along.get(context, &input.from) else {
+                    return Err(error);
+                };
+                let done = self.begin_move(context, &input.from, &to).await?.done_at().await?;
+                done.map(|_| HideStep { to, moved: MoveStep::default() }).ok_or(error)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn free_name(self: &Arc<Self>, context: &Context, wanted: &str) -> Result<String> {
+        let wanted = FilePath::parse(&self.resolve(context, wanted).await?)?;
+        let free = self.inspect(Freshness::Local, move |_, view| {
+            for path in numbered(&wanted) {
+                if kv::revision(view, &path)? == 0 {
+                    return Ok(path);
+                }
+            }
+            Err(all_taken(&wanted))
+        });
+        free.await
+    }
+}
+
+/// The rest of `path` behind the hidden folder of one of the `private` folders.
+fn split_hidden<'a>(private: &BTreeSet<String>, path: &'a str) -> Option<&'a str> {
+    private.iter().find_map(|folder| path.strip_prefix(folder.as_str())?.strip_prefix(SEGMENT))
+}
+
+/// Chooses among the caller's `own` private folders. A private file stays in its folder, and so gains no reader.
+fn hiding_place<'a>(
+    own: &'a BTreeSet<String>,
+    path: &str,
+    wanted: Option<&str>,
+) -> Result<&'a str> {
+    if let Some(around) = own.iter().rfind(|folder| is_prefix(folder.as_bytes(), path.as_bytes())) {
+        return Ok(around);
+    }
+    let fits = |folder: &&String| match wanted {
+        Some(wanted) => path::rooted(wanted).trim_end_matches('/') == folder.as_str(),
+        None => own.len() == 1 || is_prefix(HOMES.as_bytes(), folder.as_bytes()),
+    };
+    match Vec::from_iter(own.iter().filter(fits))[..] {
+        [folder] => Ok(folder),
+        _ if own.is_empty() => Err(Error::conflict(format!(
+            "{path}: was not hidden, because you have no private folder; `althing person home` makes one"
+        ))),
+        _ => Err(Error::invalid(format!(
+            "{path}: was not hidden; with --into, name one of your private folders: {}",
+            Vec::from_iter(own.iter().map(String::as_str)).join(", ")
+        ))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_hidden_at_home_unless_it_is_private_or_the_choice_is_unclear() {
+        let place = |own: &[&str], path, wanted| {
+            let own = own.iter().map(|it| it.to_string()).collect();
+            hiding_place(&own, path, wanted).map(str::to_owned).ok()
+        };
+        let own = ["/camera/ann", "/home/ann", "/papers"];
+        assert_eq!(place(&own, "/photos/a.jpg", None).unwrap(), "/home/ann");
+        assert_eq!(place(&own, "/photos/a.jpg", Some("papers/")).unwrap(), "/papers");
+        assert_eq!(place(&own, "/camera/ann/a.jpg", Some("/papers")).unwrap(), "/camera/ann");
+        assert_eq!(place(&own, "/photos/a.jpg", Some("/photos")), None);
+        assert_eq!(place(&["/home/ann", "/home/child"], "/photos/a.jpg", None), None);
+        assert_eq!(place(&[], "/photos/a.jpg", None), None);
+    }
+}

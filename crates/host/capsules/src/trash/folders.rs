@@ -1,0 +1,105 @@
+//! Records when a folder was deleted as a whole, so that restoring it leaves out what it had lost before.
+
+use super::{Trash, Version};
+use crate::{Change, json, keys::Keys, path::composed};
+use althing_protocol::Result;
+use althing_realm::{Freshness, View, kv};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+const DELETIONS: &str = "/.althing/nodes/folder-deletions/";
+
+/// The latest deletion of one folder.
+#[derive(Serialize, Deserialize)]
+pub(super) struct FolderDeletion {
+    /// Ends with a slash.
+    folder: String,
+    /// The last log index before it began.
+    since: u64,
+    /// Until then, deleting the folder again continues this deletion.
+    is_complete: bool,
+}
+
+impl FolderDeletion {
+    /// The deletions of `folder` and of the folders in it. Blocks.
+    pub(super) fn within(view: &View, keys: &Keys, folder: &str) -> Result<Vec<Self>> {
+        let mut all = Vec::new();
+        for (name, _) in kv::below(view, DELETIONS)? {
+            all.extend(Self::read(view, keys, &format!("{DELETIONS}{name}"))?);
+        }
+        all.retain(|deletion| deletion.folder.starts_with(folder));
+        Ok(all)
+    }
+
+    /// Whether the folder had lost `version` before it was deleted.
+    pub(super) fn follows(&self, version: &Version) -> bool {
+        version.path.starts_with(&self.folder) && version.position.index <= self.since
+    }
+
+    /// An unreadable record counts as missing, so that more is restored and not less.
+    fn read(view: &View, keys: &Keys, key: &str) -> Result<Option<Self>> {
+        let plain =
+            kv::get(view, key)?.and_then(|it| keys.unseal(key.as_bytes(), &it.value).ok()?);
+        Ok(plain.and_then(|plain| json::decode(key, &plain).ok()))
+    }
+
+    fn write(&self, keys: &Keys) -> Result<Change> {
+        let key = key(keys, &self.folder);
+        Ok(Change::default().put(&key, keys.seal(key.as_bytes(), &json::encode(self))?))
+    }
+}
+
+fn key(keys: &Keys, folder: &str) -> String {
+    format!("{DELETIONS}{}", keys.hash("deleted folder", composed(folder).as_bytes()))
+}
+
+impl Trash {
+    /// Call this before the first file of `folder` is deleted.
+    pub(crate) async fn begin_deletion(&self, folder: &str) -> Result<()> {
+        let folder = folder.to_owned();
+        self.change_deletion(folder.clone(), move |last, since| {
+            let is_new = last.is_none_or(|last| last.is_complete);
+            is_new.then_some(FolderDeletion { folder, since, is_complete: false })
+        })
+        .await
+    }
+
+    /// Call this once `folder` is empty.
+    pub(crate) async fn complete_deletion(&self, folder: &str) -> Result<()> {
+        let complete = |last: Option<FolderDeletion>, _| {
+            last.filter(|last| !last.is_complete)
+                .map(|last| FolderDeletion { is_complete: true, ..last })
+        };
+        self.change_deletion(folder.to_owned(), complete).await
+    }
+
+    /// Stores what `next` makes of the last deletion of `folder` and the present log index.
+    async fn change_deletion(
+        &self,
+        folder: String,
+        next: impl FnOnce(Option<FolderDeletion>, u64) -> Option<FolderDeletion> + Send + 'static,
+    ) -> Result<()> {
+        let change = self.records.inspect(Freshness::Linearizable, move |records, view| {
+            let Some(keys) = records.keyring.get(view)? else { return Ok(Change::default()) };
+            let last = FolderDeletion::read(view, &keys, &key(&keys, &folder))?;
+            next(last, view.applied().index).map_or(Ok(Change::default()), |it| it.write(&keys))
+        });
+        self.records.commit(change.await?).await
+    }
+
+    /// Forgets the deletions that no longer keep any version from being restored.
+    pub(super) async fn expire_deletions(self: &Arc<Self>) -> Result<()> {
+        let spent = self.records.inspect(Freshness::Local, |records, view| {
+            let Some(keys) = records.keyring.get(view)? else { return Ok(Vec::new()) };
+            let mut all = FolderDeletion::within(view, &keys, "/")?;
+            all.retain(|deletion| {
+                let index = records.index();
+                let mut versions = index.trash.starting_with(&deletion.folder);
+                // An incomplete one is needed as long as the trash has any of its files.
+                !versions.any(|version| !deletion.is_complete || deletion.follows(&version))
+            });
+            Ok(all.iter().map(|deletion| key(&keys, &deletion.folder)).collect())
+        });
+        self.records.delete(spent.await?).await
+    }
+}

@@ -1,0 +1,294 @@
+//! A model of what the owner wants of files, as `docs/guides/files/photos.md` and `trash.md` state it:
+//!
+//! 1. What I have hidden, others find nowhere: not in a folder, and not in the trash.
+//! 2. What I have hidden, deleted or sorted does not return when I add the same photo again, and I am told.
+//! 3. Any other put stores its file.
+//! 4. Nobody's upload is left out because of what somebody else did, unless a camera folder has had that file.
+//! 5. Unhide puts a file back where it was.
+//! 6. Restoring a folder gives what it held when it was deleted.
+
+use althing_capsules::{Announced, Attributes, Capsules, body_of, camera::Delivery};
+use althing_protocol::{Hash, grant::NOBODY};
+use althing_test_host::{OWNER, TestHost, TestNode, context, key};
+use althing_vdfs::Tree;
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+const ANN: u8 = 2;
+const BEN: u8 = 3;
+const ALBUMS: [&str; 3] = ["/photos/", "/photos/lake/", "/photos/lake/boat/"];
+const SEEDS: u8 = 4;
+const STEPS: u8 = 70;
+
+/// A realm in which Ann and Ben share all files but their homes.
+struct House {
+    node: TestNode,
+    capsules: Arc<Capsules>,
+}
+
+fn home(person: u8) -> String {
+    format!("/home/{person}")
+}
+
+impl House {
+    async fn start() -> Self {
+        let node = TestHost::new(Vec::new()).with_capsules().node().await;
+        let capsules = node.storing_capsules().await;
+        node.offer(&Tree::new(&capsules), althing_vdfs::operations);
+        for person in [ANN, BEN] {
+            let subject = format!("key:{}", key(person).public());
+            for (subject, prefix) in
+                [(&*subject, String::new()), (&subject, home(person)), (NOBODY, home(person))]
+            {
+                let method = "get|list|put|delete";
+                let grant = json!({
+                    "subject": subject, "program": "sys", "method": method, "prefix": prefix,
+                    "exclusive": subject == NOBODY,
+                });
+                node.call("action:grant.add.v1", grant).await;
+            }
+        }
+        Self { node, capsules }
+    }
+
+    async fn call(&self, person: u8, operation: &str, input: Value) -> Value {
+        let output = self.node.call_as(person, operation, input.clone()).await;
+        output.unwrap_or_else(|error| panic!("{operation} {input}: {error}"))
+    }
+
+    /// Calls `operation` until it has no further step.
+    async fn in_steps(&self, person: u8, operation: &str, mut input: Value) {
+        loop {
+            input["after"] = self.call(person, operation, input.clone()).await["next"].take();
+            if input["after"].is_null() {
+                return;
+            }
+        }
+    }
+
+    /// Uploads as the page does if `once`, and else as the command line does. Returns whether the file was stored.
+    async fn put(&self, person: u8, path: &str, content: &str, once: bool) -> bool {
+        let (capsules, context) = (&self.capsules, context(&self.node.realm, person));
+        let body = body_of(content.into());
+        let received =
+            capsules.receive(&context, path, false, Announced::default(), body).await.unwrap();
+        let change = capsules.seal(&context, &received, Attributes::default()).await.unwrap();
+        let delivery = Delivery { once, ..Delivery::default() };
+        capsules.deliver(&context, change, delivery).await.unwrap().left_out.is_none()
+    }
+
+    /// The UUIDs of the files that `person` sees, by path.
+    async fn files(&self, person: u8) -> BTreeMap<String, String> {
+        let input = json!({"recursive": true, "limit": 1_000});
+        let list = self.call(person, "query:capsule.list.v1", input).await;
+        list["capsules"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| (text(&it["path"]), text(&it["id"])))
+            .collect()
+    }
+
+    async fn paths(&self, person: u8) -> Vec<String> {
+        self.files(person).await.into_keys().collect()
+    }
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().unwrap().to_owned()
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Step {
+    Hid,
+    Moved,
+    Deleted,
+}
+
+#[derive(Clone)]
+struct Photo {
+    content: u8,
+    /// Which upload it came from.
+    upload: u8,
+    /// Who has hidden it, and from which path.
+    hidden: Option<(u8, String)>,
+}
+
+#[derive(Default)]
+struct Model {
+    photos: BTreeMap<String, Photo>,
+    /// By person and content: their last step, and the upload that it was for.
+    steps: BTreeMap<(u8, u8), (Step, u8)>,
+}
+
+impl Model {
+    fn seen_by(&self, person: u8) -> impl Iterator<Item = (&String, &Photo)> {
+        self.photos
+            .iter()
+            .filter(move |(_, it)| it.hidden.as_ref().is_none_or(|(by, _)| *by == person))
+    }
+
+    fn leaves_out(&self, person: u8, content: u8) -> bool {
+        match self.steps.get(&(person, content)) {
+            Some((Step::Moved, upload)) => self.seen_by(person).any(|(_, it)| it.upload == *upload),
+            step => step.is_some(),
+        }
+    }
+
+    /// Takes the photo from `path`.
+    fn take(&mut self, person: u8, path: &str, step: Step) -> Photo {
+        let photo = self.photos.remove(path).unwrap();
+        self.steps.insert((person, photo.content), (step, photo.upload));
+        photo
+    }
+
+    async fn add(&mut self, house: &House, person: u8, path: String, photo: Photo, once: bool) {
+        let is_stored = house.put(person, &path, &format!("photo {}", photo.content), once).await;
+        assert_eq!(is_stored, !(once && self.leaves_out(person, photo.content)), "{path}");
+        self.photos.extend(is_stored.then_some((path, photo)));
+    }
+
+    async fn toggle_hiding(&mut self, house: &House, person: u8, path: &str) {
+        if let Some((_, origin)) = self.photos[path].hidden.clone() {
+            house.call(person, "action:vdfs.unhide.v1", json!({"path": path})).await;
+            let photo = self.take(person, path, Step::Moved);
+            self.photos.insert(origin, Photo { hidden: None, ..photo });
+        } else {
+            let to =
+                text(&house.call(person, "action:vdfs.hide.v1", json!({"path": path})).await["to"]);
+            let photo = self.take(person, path, Step::Hid);
+            self.photos.insert(to, Photo { hidden: Some((person, path.into())), ..photo });
+        }
+    }
+
+    async fn check(&self, house: &House) {
+        for (person, other) in [(ANN, BEN), (BEN, ANN)] {
+            let own = house.files(person).await;
+            assert!(own.keys().eq(self.seen_by(person).map(|(path, _)| path)), "{own:#?}");
+            let hidden = own.iter().filter(|(path, _)| self.photos[*path].hidden.is_some());
+            let hidden = BTreeSet::from_iter(hidden.map(|(_, id)| id));
+            let trash = house.call(other, "query:trash.list.v1", json!({"limit": 1_000})).await;
+            let mut versions = trash["versions"].as_array().unwrap().iter();
+            assert!(versions.all(|version| !hidden.contains(&text(&version["id"]))), "{trash}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn adding_hiding_sorting_and_deleting_follow_the_owners_rules() {
+    for seed in 0..SEEDS {
+        let (house, mut model) = (House::start().await, Model::default());
+        for upload in 0..STEPS {
+            let [person, verb, which, album, ..] = Hash::of(&[seed, upload]).0;
+            let person = [ANN, BEN][usize::from(person % 2)];
+            let fresh = format!("{}{upload}.jpg", ALBUMS[usize::from(album) % ALBUMS.len()]);
+            let seen = Vec::from_iter(
+                model.seen_by(person).map(|(path, it)| (path.clone(), it.hidden.is_some())),
+            );
+            let chosen = seen.get(usize::from(which) % seen.len().max(1));
+            match (verb % 8, chosen) {
+                (0 | 1, Some((path, _))) => model.toggle_hiding(&house, person, path).await,
+                (2, Some((path, false))) => {
+                    house
+                        .call(
+                            person,
+                            "action:vdfs.move_files.v1",
+                            json!({"from": path, "to": fresh}),
+                        )
+                        .await;
+                    let photo = model.take(person, path, Step::Moved);
+                    model.photos.insert(fresh, photo);
+                }
+                (3, Some((path, _))) => {
+                    house.call(person, "action:capsule.remove.v1", json!({"path": path})).await;
+                    model.take(person, path, Step::Deleted);
+                }
+                (verb, _) => {
+                    let photo = Photo { content: which % 12, upload, hidden: None };
+                    model.add(&house, person, fresh, photo, verb != 4).await;
+                }
+            }
+            model.check(&house).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_folder_that_becomes_a_camera_folder_leaves_out_what_was_hidden_before() {
+    let house = House::start().await;
+    for (path, content) in [("/photos/a.jpg", "from here"), ("/trip/a.jpg", "secret")] {
+        house.put(ANN, path, content, true).await;
+        house.call(ANN, "action:vdfs.hide.v1", json!({"path": path})).await;
+    }
+    let backup = format!("{}/phone", home(ANN));
+    for folder in ["/photos", &backup] {
+        house.call(ANN, "action:camera.add.v1", json!({"folder": folder})).await;
+    }
+    for content in ["from here", "secret"] {
+        assert!(!house.put(ANN, "/photos/renamed.jpg", content, false).await);
+    }
+    assert!(house.put(ANN, &format!("{backup}/a.jpg"), "secret", false).await);
+    assert!(house.put(BEN, "/photos/bens.jpg", "secret", false).await);
+}
+
+#[tokio::test]
+async fn a_hidden_folder_returns_whole_and_a_taken_name_gets_a_number() {
+    let house = House::start().await;
+    for path in ["/trip/a.jpg", "/trip/day/b.jpg"] {
+        house.put(ANN, path, path, false).await;
+    }
+    house.in_steps(ANN, "action:vdfs.hide.v1", json!({"path": "/trip/"})).await;
+    assert_eq!(house.paths(BEN).await, [""; 0]);
+    house.put(BEN, "/trip/a.jpg", "another", false).await;
+
+    let hidden = format!("{}/hidden/trip/", home(ANN));
+    let stolen = house.node.call_as(BEN, "action:vdfs.unhide.v1", json!({"path": hidden})).await;
+    assert!(stolen.is_err());
+    house.call(ANN, "action:vdfs.unhide.v1", json!({"path": format!("{hidden}a.jpg")})).await;
+    house.in_steps(ANN, "action:vdfs.unhide.v1", json!({"path": hidden})).await;
+    assert_eq!(house.paths(BEN).await, ["/trip/a (2).jpg", "/trip/a.jpg", "/trip/day/b.jpg"]);
+}
+
+#[tokio::test]
+async fn restoring_a_folder_gives_what_it_held_even_if_its_deletion_was_interrupted() {
+    let house = House::start().await;
+    for (name, content) in [("draft.txt", "first"), ("draft.txt", "second"), ("unwanted.txt", "x")]
+    {
+        house.put(ANN, &format!("/office/{name}"), content, false).await;
+    }
+    let rename = json!({"from": "/office/draft.txt", "to": "/office/letter.txt"});
+    house.call(ANN, "action:vdfs.move_files.v1", rename).await;
+    house.call(ANN, "action:capsule.remove.v1", json!({"path": "/office/unwanted.txt"})).await;
+    for number in 0..150 {
+        house.put(ANN, &format!("/office/bills/{number}"), "bill", false).await;
+    }
+    let held = house.paths(ANN).await;
+
+    let office = json!({"path": "/office"});
+    house.call(ANN, "action:folder.remove.v1", office.clone()).await;
+    assert!((1..held.len()).contains(&house.paths(ANN).await.len()));
+    house.in_steps(BEN, "action:folder.remove.v1", office.clone()).await;
+    assert_eq!(house.paths(ANN).await, [""; 0]);
+
+    house.in_steps(ANN, "action:trash.undelete.v1", office).await;
+    assert_eq!(house.paths(ANN).await, held);
+    house.in_steps(ANN, "action:trash.undelete.v1", json!({"path": "/office", "all": true})).await;
+    assert_eq!(house.paths(ANN).await.len(), held.len() + 2);
+}
+
+#[tokio::test]
+async fn deleting_a_folder_keeps_newer_files_and_other_peoples_private_ones() {
+    let house = House::start().await;
+    let diary = format!("{}/diary", home(BEN));
+    house.put(BEN, &diary, "private", false).await;
+    house.put(OWNER, "/home/old", "agreed", false).await;
+    let stat = house.call(ANN, "query:capsule.stat.v1", json!({"path": "/home/old"})).await;
+    house.put(OWNER, "/home/new", "not agreed", false).await;
+    let input = json!({"path": "/home", "up_to_revision": stat["capsule"]["revision"]});
+    let step = house.call(ANN, "action:folder.remove.v1", input).await;
+    assert_eq!(step["failures"][0]["path"], "/home/new");
+    assert_eq!(house.paths(BEN).await, [diary.as_str(), "/home/new"]);
+}

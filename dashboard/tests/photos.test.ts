@@ -173,7 +173,7 @@ test("a hidden photo whose name is taken gets a number", async (t) => {
   await press(page, "Hide");
   await page.getByLabel("/photos/ann/hidden/").check();
   for (const button of ["Hide it", "Done"]) await press(page, button);
-  assert.deepEqual(await family.tree("/photos/ann/hidden/"), [
+  assert.deepEqual(await family.tree("/photos/ann/hidden/lake/"), [
     "/photos/ann/hidden/lake/twin (2).jpg",
     "/photos/ann/hidden/lake/twin.jpg",
   ]);

@@ -36,11 +36,12 @@ export function tidying(family: Family): void {
 
   test("a photo that has left a camera folder returns only on purpose", async (t) => {
     const page = await family.phoneOf("ben", t, "#/files/roll/");
-    await choose(page, [["a.jpg", PHOTO]]);
+    const photo = placeAt("2020:02:02 10:00:00");
+    await choose(page, [["a.jpg", photo]]);
     await press(page, "Make it a camera folder");
     await page.getByText("is now a camera folder.").waitFor();
     await family.node.run("file", "rm", "/roll/a.jpg");
-    await choose(page, [["renamed.jpg", PHOTO]], "Add photos");
+    await choose(page, [["renamed.jpg", photo]], "Add photos");
     await page.getByText("0 of 1 file added, 1 left out.").waitFor();
     assert.deepEqual(await family.tree("/roll/"), []);
     await checkPage(page);

@@ -18,7 +18,7 @@ fn earlier_versions_are_hidden_by_a_move_but_not_by_a_private_copy() {
     house.says(&format!("{ANN} file mv /nas/hidden.jpg /home/ann/"));
     house.says(&format!("{ANN} file cp /nas/shared.jpg /home/ann/"));
     house.says("file mv /nas/shared.jpg /nas/renamed.jpg");
-    house.says("file undelete /nas");
+    house.says("file undelete /nas --all");
     assert_eq!(house.paths("/nas/"), ["/nas/renamed.jpg", "/nas/shared.jpg"]);
     assert!(house.says("file empty-trash /nas --yes --json").contains("/home/ann"));
     house.says(&format!("{ANN} file undelete /nas/hidden.jpg"));
@@ -79,7 +79,7 @@ fn hiding_leaves_the_history_of_a_file_that_had_the_name_before() {
     house.says("file mv /nas/letter /nas/sent");
     house.put("/nas/letter", "Ann's");
     house.says(&format!("{ANN} file mv /nas/letter /home/ann/"));
-    house.says("file undelete /nas");
+    house.says("file undelete /nas --all");
     assert_eq!(house.bytes("file get /nas/letter"), b"first");
 }
 
@@ -168,7 +168,7 @@ fn hiding_a_copy_leaves_the_deleted_companions_of_the_original_and_names_it() {
     house.says("file rm /nas/a.xmp");
     house.says("file cp /nas/a.jpg /album/");
     house.ends(&format!("{ANN} file mv /album /home/ann/"), 0, "open to others: /nas/a.jpg");
-    house.says("file undelete /nas");
+    house.says("file undelete /nas --all");
     assert_eq!(house.paths("/"), ["/nas/a.jpg", "/nas/a.xmp"]);
 }
 

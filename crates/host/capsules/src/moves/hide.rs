@@ -8,7 +8,9 @@ use super::{
     copies::may_write,
     hiding::{all_taken, numbered},
 };
-use crate::{Capsules, Change, FilePath, FolderPath, HOMES, hidden_folder::SEGMENT, path};
+use crate::{
+    Capsules, Change, FilePath, FolderPath, HOMES, access::may, hidden_folder::SEGMENT, path,
+};
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result, is_prefix};
 use althing_realm::{Freshness, kv};
@@ -109,11 +111,14 @@ impl Capsules {
         self.move_beside_others(context, input, true, along).await
     }
 
-    /// The private folders in which the caller may write, without their final slashes.
+    /// The private folders that the caller reads and writes, without their final slashes.
     async fn own_private_folders(&self, context: &Context) -> Result<BTreeSet<String>> {
         self.realm.view(Freshness::Linearizable).await?;
         let privacy = self.realm.privacy()?;
-        let own = privacy.folders().filter(|it| may_write(context, "put", &FolderPath::new(it)));
+        let own = privacy.folders().filter(|folder| {
+            let folder = FolderPath::new(folder);
+            may(context, "get", &folder) && may_write(context, "put", &folder)
+        });
         Ok(own.map(str::to_owned).collect())
     }
 

@@ -28,6 +28,8 @@ althing() {
     # No key changes while it runs, so it prints earlier changes.
     *" kv watch "*) in_background althing "$@" --from 1 ;;
     *" up "* | *" join "* | *" observe "* | *" --follow "* | *" --watch "*) in_background althing "$@" ;;
+    # The first page that builds Rust compiles all the SDK's dependencies, beside other tests.
+    " build "* | " test "*) timeout 800 althing "$@" ;;
     *) timeout 300 althing "$@" ;;
     esac
 }

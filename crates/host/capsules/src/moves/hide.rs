@@ -9,7 +9,10 @@ use super::{
     hiding::{all_taken, numbered},
 };
 use crate::{
-    Capsules, Change, FilePath, FolderPath, HOMES, access::may, hidden_folder::SEGMENT, path,
+    Capsules, Change, FilePath, FolderPath, HOMES,
+    access::{may, need},
+    hidden_folder::SEGMENT,
+    path,
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result, is_prefix};
@@ -63,7 +66,7 @@ impl Capsules {
     /// Runs the next step of hiding. `along` is as in [`Self::move_step`].
     ///
     /// # Errors
-    /// `conflict` if the caller has no private folder, or the file is hidden already; any error of a move.
+    /// `denied`; `conflict` if the caller has no private folder, or the file is hidden already; any error of a move.
     pub async fn hide<F: Future<Output = Result<Change>>>(
         self: &Arc<Self>,
         context: &Context,
@@ -74,6 +77,7 @@ impl Capsules {
         if from == "/" {
             return Err(Error::invalid("path: is the whole house; name a file or a folder"));
         }
+        context.allow(&need("get", &from)).await?;
         let own = self.own_private_folders(context).await?;
         if split_hidden(&own, &from).is_some() {
             return Err(Error::conflict(format!(
@@ -89,7 +93,7 @@ impl Capsules {
     /// Runs the next step of putting a hidden file or folder back, where the readers of that place see it again.
     ///
     /// # Errors
-    /// `invalid` unless the path is in a hidden folder of the caller; any error of a move.
+    /// `denied`; `invalid` unless the path is in a hidden folder of the caller; any error of a move.
     pub async fn unhide<F: Future<Output = Result<Change>>>(
         self: &Arc<Self>,
         context: &Context,
@@ -97,6 +101,7 @@ impl Capsules {
         along: impl Fn(Route) -> F,
     ) -> Result<HideStep> {
         let from = path::rooted(&path);
+        context.allow(&need("get", &from)).await?;
         let own = self.own_private_folders(context).await?;
         let to = match split_hidden(&own, &from) {
             None | Some("") => {

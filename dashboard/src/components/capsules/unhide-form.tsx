@@ -33,7 +33,7 @@ export function UnhideForm({ choice, close }: { choice: Choice; close: () => voi
       {isOpen && (
         <p>
           This puts {count(files.length, "file")} back, and everyone who can open the old folder
-          sees it again. If the old folder is not known, that is /photos.
+          sees it again.
         </p>
       )}
       <Report batch={batch} />

@@ -21,9 +21,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Where a file goes that lies directly in a hidden folder, as release 0.1.2 has put them.
-const USUAL_ORIGIN: &str = "/photos";
-
 /// A file or a folder to hide.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -109,7 +106,12 @@ impl Capsules {
                     "{from}: is nothing that you have hidden; name a file or a folder below PRIVATE-FOLDER{SEGMENT}"
                 )));
             }
-            Some(name) if !name.contains('/') => format!("{USUAL_ORIGIN}/{name}"),
+            // It may have come from a private folder, so any guess could show it to others.
+            Some(name) if !name.contains('/') => {
+                return Err(Error::conflict(format!(
+                    "{from}: stays hidden, because its old folder is not known; move it to where you want it"
+                )));
+            }
             Some(origin) => format!("/{origin}"),
         };
         let input = MoveInput { from, to, widen: true, after, sign, ..MoveInput::default() };

@@ -253,6 +253,16 @@ async fn a_hidden_folder_returns_whole_and_a_taken_name_gets_a_number() {
 }
 
 #[tokio::test]
+async fn a_file_of_unknown_origin_stays_hidden() {
+    let house = House::start().await;
+    let path = format!("{}/hidden/a.jpg", home(ANN));
+    house.put(ANN, &path, "secret", false).await;
+    let refused = house.node.call_as(ANN, "action:vdfs.unhide.v1", json!({"path": path})).await;
+    assert!(refused.unwrap_err().message.contains("old folder is not known"));
+    assert_eq!(house.paths(ANN).await, [path]);
+}
+
+#[tokio::test]
 async fn restoring_a_folder_gives_what_it_held_even_if_its_deletion_was_interrupted() {
     let house = House::start().await;
     for (name, content) in [("draft.txt", "first"), ("draft.txt", "second"), ("unwanted.txt", "x")]

@@ -7572,7 +7572,10 @@ class HideStep(TypedDict):
     paths: list[str]
     """The old paths of the moved files, including those that follow a photo."""
     to: str
-    """The new path of the file or folder. A file gets a number if its name is taken there."""
+    """
+    The new path. A file gets a number if its name is taken there. Unhiding a folder gives that of this step's file, or
+    an empty text.
+    """
     unsigned: NotRequired[Unsigned | None]
     """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 

@@ -4825,7 +4825,10 @@ export interface components {
             next?: string | null;
             /** @description The old paths of the moved files, including those that follow a photo. */
             paths: string[];
-            /** @description The new path of the file or folder. A file gets a number if its name is taken there. */
+            /**
+             * @description The new path. A file gets a number if its name is taken there. Unhiding a folder gives that of this step's file, or
+             *     an empty text.
+             */
             to: string;
             /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
@@ -6752,7 +6755,7 @@ export interface components {
             /** @description The new path. */
             to: string;
             /**
-             * @description Move a folder even if others then see more than they do now.
+             * @description Move a folder even if others then see more than they do now, or it loses its policy.
              * @default false
              */
             widen?: boolean;

@@ -38,10 +38,50 @@ fn folder_leaves_its_transforms_only_on_request() {
     let house = with_policy();
     house.says("policy set /t rules/p.yaml");
     house.says("token new ann --role household --out ann.token");
-    house.ends("file mv /t /u", 5, "no longer hides the originals");
-    house.ends("--token-file ann.token file mv /t /u --widen", 4, "1 of 1 files: not moved");
-    house.says("file mv /t /u --widen");
+    house.put("/t/sub/a", "abc");
+    house.ends("file mv /t/sub /u", 5, "no longer hides the originals");
+    house.ends("--token-file ann.token file mv /t/sub /u --widen", 4, "1 of 1 files: not moved");
+    house.says("file mv /t/sub /u --widen");
     assert_eq!(house.says("--token-file ann.token file get /u/a"), "abc");
+    // The files that are there already must not get a policy that nobody has set for them.
+    house.ends("file mv /t/ /u/ --replace", 5, "no longer hides the originals");
+}
+
+#[test]
+fn only_an_owner_moves_a_folder_with_policies_and_they_go_along() {
+    let house = with_policy();
+    house.put("/t/2026/b", "def");
+    house.user.write("trash.yaml", "trash: 90d\n");
+    house.says("policy set /t rules/p.yaml");
+    house.says("policy set /t/2026 trash.yaml");
+    house.says("token new ann --role household --out ann.token");
+    house.ends("--token-file ann.token file mv /t /u --widen", 5, "ask an owner to move it");
+    house.ends("--key founder file mv /t /u", 5, "without --key");
+    house.ends("file mv /t /u", 0, "althing policy rm /t");
+    house.put("/t/late", "ghi");
+    assert_eq!(house.says("file get /t/late"), "GHI");
+
+    house.says("policy rm /t");
+    house.says("file gc");
+    assert_eq!(house.says("--token-file ann.token file get /u/2026/b"), "DEF");
+    assert!(house.says("policy get /u/2026/b").contains("90d"));
+}
+
+#[test]
+fn folder_loses_its_own_policy_only_on_request() {
+    let house = House::new();
+    for (folder, time) in [("/papers", "365d"), ("/same", "365d"), ("/other", "7d")] {
+        house.user.write("p.yaml", &format!("trash: {time}\n"));
+        house.says(&format!("policy set {folder} p.yaml"));
+    }
+    house.put("/papers/a", "a");
+    house.put("/filled/b", "b");
+    for target in ["/other", "/filled"] {
+        house.ends(&format!("file mv /papers {target}"), 5, "/papers: would lose its policy");
+    }
+    house.says("file mv /papers /same");
+    house.says("file mv /same /other --widen");
+    assert!(house.says("policy get /other/a").contains("7d"));
 }
 
 #[test]

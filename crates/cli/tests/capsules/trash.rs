@@ -208,6 +208,28 @@ fn a_schedule_removes_only_its_own_snapshots() {
 }
 
 #[test]
+fn a_schedule_follows_its_folder_and_stays_for_files_that_do_not_move() {
+    let house = House::new();
+    house.put("/docs/a", "a");
+    house.says("token new ann --role household --out ann.token");
+    house.says("file snapshot schedule /docs --every 7d");
+    let folders = |kind: &str| {
+        let list = house.json("file snapshot list");
+        Vec::from_iter(list[kind].as_array().unwrap().iter().map(|it| it["folder"].clone()))
+    };
+    house.ends("--token-file ann.token file mv /docs /papers", 5, "ask an owner to move it");
+    house.says("file mv /docs /papers");
+    assert_eq!(folders("schedules"), ["/papers"]);
+    until("a snapshot", || folders("snapshots").into_iter().find(|it| it == "/papers"));
+
+    house.says("private add /papers/ann ann");
+    house.user.write("diary", "dear");
+    house.says("--token-file ann.token file put diary /papers/ann/");
+    house.says("file mv /papers /letters");
+    assert_eq!(folders("schedules"), ["/letters", "/papers"]);
+}
+
+#[test]
 fn adopt_lists_affected_grants_and_datasets_support_the_trash() {
     let house = with_datasets();
     house.says("token new phone --role writer --prefix /photos --out phone");

@@ -167,6 +167,7 @@ impl Capsules {
     pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
         self.refuse_late_companion(context, &change).await?;
         self.update_links(context, &change).await?;
+        self.note_origins(context, &change).await?;
         let instructions = change.instructions(self.is_for_mount(&change).await?);
         change.check_holds(&self.realm, Freshness::Local).await?;
         let this = Arc::clone(self);
@@ -210,6 +211,7 @@ impl Capsules {
         }
         self.refuse_late_companion(context, &change).await?;
         self.update_links(context, &change).await?;
+        self.note_origins(context, &change).await?;
         change.check_holds(&self.realm, Freshness::Local).await?;
         let action = self.is_for_mount(&change).await?.then(|| "action:capsule.write.v1".into());
         let unsigned =

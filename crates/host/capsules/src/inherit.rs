@@ -5,7 +5,10 @@ use althing_operations::edit::{Edit, Patch};
 use althing_protocol::{Result, is_prefix};
 use althing_realm::{Freshness, View, kv};
 use althing_transforms::Policy;
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
 
 /// The records of pinned modules, by their SHA-256.
 pub(crate) type Modules = HashMap<String, Record>;
@@ -30,12 +33,29 @@ impl Rule {
             .under(&Self::above(view, prefix)?)
     }
 
+    /// The stored rules at and below `prefix` whose own prefix `is_wanted`. Blocks.
+    pub(crate) fn within(
+        view: &View,
+        prefix: &str,
+        is_wanted: impl Fn(&str) -> bool,
+    ) -> Result<BTreeMap<String, Self>> {
+        let mut rules = BTreeMap::new();
+        for (rest, stored) in kv::below(view, &Self::key(prefix))? {
+            let own = format!("{prefix}{rest}");
+            if is_prefix(prefix.as_bytes(), own.as_bytes()) && is_wanted(&own) {
+                let rule = Self::decode(&Self::key(&own), &stored.value)?;
+                rules.insert(own, rule);
+            }
+        }
+        Ok(rules)
+    }
+
     pub(crate) fn inherits_transforms(&self) -> bool {
         self.inherits.contains("transform")
     }
 
     /// Returns this rule with the fields that it inherits from `parent`.
-    fn under(mut self, parent: &Self) -> Result<Self> {
+    pub(crate) fn under(mut self, parent: &Self) -> Result<Self> {
         let subject = format!("policy of {}", self.prefix);
         let inherited = Patch::part_of(&parent.policy, self.inherits.iter().map(String::as_str));
         self.policy = inherited.over(&subject, Some(&self.policy))?;
@@ -59,9 +79,21 @@ impl Capsules {
         modules: &Modules,
     ) -> Result<Change> {
         let (prefix, top) = (prefix.to_owned(), top.clone());
-        let heirs = self.inspect(Freshness::Linearizable, move |_, view| heirs(view, &prefix, top));
+        let heirs = self.inspect(Freshness::Linearizable, move |_, view| {
+            heirs(view, &top, Rule::within(view, &prefix, |below| below != prefix)?)
+        });
+        self.store_heirs(keys, heirs.await?, modules).await
+    }
+
+    /// Returns the change that stores `heirs`, each with its own records of its modules.
+    pub(crate) async fn store_heirs(
+        self: &Arc<Self>,
+        keys: &Keys,
+        heirs: Vec<Heir>,
+        modules: &Modules,
+    ) -> Result<Change> {
         let mut change = Change::default();
-        for Heir { rule, giver, removal } in heirs.await? {
+        for Heir { rule, giver, removal } in heirs {
             change = change.and(removal).put(&Rule::key(&rule.prefix), rule.encode());
             for transform in &rule.policy.transform {
                 let new = transform.verification.sha256.as_ref().and_then(|hash| modules.get(hash));
@@ -81,30 +113,24 @@ impl Capsules {
     }
 }
 
-/// A rule whose inherited fields change.
-struct Heir {
-    rule: Rule,
+/// A rule whose prefix or inherited fields change.
+pub(crate) struct Heir {
+    pub(crate) rule: Rule,
     /// The rule that has the modules of its transforms.
     giver: Rule,
     /// Removes the rule as it is stored.
     removal: Change,
 }
 
-/// Finds the rules below `prefix` that change if `top` applies there. Blocks.
-fn heirs(view: &View, prefix: &str, top: Rule) -> Result<Vec<Heir>> {
-    let folder = format!("{}/", prefix.trim_end_matches('/'));
+/// Finds which of `rules` change if each stands at its key, and `top` applies above them all. Blocks.
+pub(crate) fn heirs(view: &View, top: &Rule, rules: BTreeMap<String, Rule>) -> Result<Vec<Heir>> {
     let mut heirs = Vec::new();
     // Each rule with the giver of its transforms. Keys are sorted, so a parent comes before its children.
     let mut seen: Vec<(Rule, Rule)> = Vec::new();
-    for (rest, stored) in kv::below(view, &Rule::key(&folder))? {
-        let below = format!("{folder}{rest}");
-        if below == prefix {
-            continue;
-        }
-        let old = Rule::decode(&Rule::key(&below), &stored.value)?;
+    for (below, old) in rules {
         let above = seen.iter().rfind(|(it, _)| is_prefix(it.prefix.as_bytes(), below.as_bytes()));
-        let (parent, giver) = above.map_or((&top, &top), |(parent, giver)| (parent, giver));
-        let rule = old.clone().under(parent)?;
+        let (parent, giver) = above.map_or((top, top), |(parent, giver)| (parent, giver));
+        let rule = Rule { prefix: below.clone(), ..old.clone() }.under(parent)?;
         let giver = if rule.inherits_transforms() { giver.clone() } else { old.clone() };
         if rule != old {
             let removal = pin::removal(view, &below)?;

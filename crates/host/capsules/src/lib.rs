@@ -72,6 +72,7 @@ pub mod recent;
 mod record;
 mod records;
 pub mod saves;
+mod sealed;
 mod secrets;
 mod serve;
 pub mod share;

@@ -61,7 +61,7 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
             <Places folder={folder} choose={setTyped} />
           ) : (
             <small>
-              Grants, policies, snapshots and other people's private folders stay at the old path.
+              Grants, snapshots and other people's private folders stay at the old path.
             </small>
           )}
           <div aria-live="polite">

@@ -4,6 +4,7 @@ use super::{
     batch::Batch,
     select::{folder, is_folder, stat},
     steps,
+    trash::named,
 };
 use crate::{commands::private::slips, prelude::*};
 use althing_vdfs::api::{HideInput, HideStep, UnhideInput, VDFS_HIDE, VDFS_UNHIDE};
@@ -66,16 +67,21 @@ async fn run(
     ask: impl AsyncFn(Option<String>) -> Result<HideStep>,
 ) -> Outcome {
     let batch = Batch::new(remote.out, None);
-    let mut to = String::new();
+    let mut places = Vec::new();
     let step = async |after| {
         let step = ask(after).await?;
-        to = step.to;
+        if !step.to.is_empty() && places.last() != Some(&step.to) {
+            places.push(step.to);
+        }
         Ok(step.moved)
     };
     let summary = steps::run(remote, &batch, "the move", step).await?;
     let outcome = batch.finish(did, &summary, summary.tried());
     if !summary.has_only_failures() {
-        remote.out.say(format!("now at {}", printable(&to)))?;
+        remote.out.say(match places.as_slice() {
+            [place] => format!("now at {}", printable(place)),
+            places => format!("now at{}", named(places, places.len() as u64)),
+        })?;
         notes.iter().for_each(|note| remote.out.note(&printable(note)));
     }
     outcome

@@ -9,9 +9,10 @@ use super::{
 };
 use crate::{commands::private::slips, prelude::*};
 use althing_capsules::{
-    api::{SHARE_LIST, ShareListInput},
+    api::{FOLDER_SNAPSHOTS, POLICY_LIST, SHARE_LIST, ShareListInput, SnapshotListInput},
     path::composed,
 };
+use althing_operations::text::shell_word;
 use althing_vdfs::api::{
     CheckMoveInput, MoveCheck, MoveInput, Route, VDFS_CHECK_MOVE, VDFS_MOVE_FILES,
 };
@@ -24,7 +25,7 @@ pub(crate) struct MoveArgs {
     /// Replace files that already exist at the new paths
     #[arg(long)]
     replace: bool,
-    /// Move a folder even if more people or links then see its files
+    /// Move a folder even if more people or links then see its files, or it loses its policy
     #[arg(long)]
     widen: bool,
 }
@@ -78,6 +79,8 @@ async fn notes(remote: &Remote, route: &Route, check: &MoveCheck) -> Vec<String>
     let mut notes = Vec::from_iter(exposure);
     if check.hides {
         notes.extend(slips::of_hiding(remote, from).await);
+    } else if route.is_folder() {
+        notes.extend(remnant_notes(remote, from).await);
     }
     // Few callers may list the grants.
     if route.is_folder()
@@ -85,6 +88,25 @@ async fn notes(remote: &Remote, route: &Route, check: &MoveCheck) -> Vec<String>
     {
         notes
             .extend(users.iter().map(|it| format!("still uses the old path: {}", it.trim_start())));
+    }
+    notes
+}
+
+/// Names the policy and the snapshots that stay at the old path of `folder`, as far as the caller may list them.
+async fn remnant_notes(remote: &Remote, folder: &str) -> Vec<String> {
+    let word = shell_word(folder);
+    let mut notes = Vec::new();
+    let policies = remote.send(POLICY_LIST, &Nothing {}).await;
+    if policies.is_ok_and(|all| all.policies.iter().any(|rule| rule.prefix == folder)) {
+        notes.push(format!(
+            "{folder} keeps its policy for files that still arrive there; if none will: althing policy rm {word}"
+        ));
+    }
+    let listed = remote.send(FOLDER_SNAPSHOTS, &SnapshotListInput { path: folder.into() }).await;
+    if listed.is_ok_and(|all| all.snapshots.iter().next().is_some()) {
+        notes.push(format!(
+            "the snapshots, and the versions that they hold, stay at {folder}; see: althing file snapshot list {word}"
+        ));
     }
     notes
 }

@@ -208,7 +208,7 @@ fn left_out(done: &TrashStep) -> Vec<String> {
 }
 
 /// Lists the first few of `count` paths, one per line.
-fn named(paths: &[String], count: u64) -> String {
+pub(super) fn named(paths: &[String], count: u64) -> String {
     let lines = paths.iter().take(NAMED_MAX).map(|path| format!("\n  {}", printable(path)));
     let more = count.saturating_sub(NAMED_MAX as u64);
     lines.chain((more > 0).then(|| format!("\n  and {} more", number(more)))).collect()

@@ -43,7 +43,7 @@ fn commands_hide_and_unhide_a_photo_with_its_companions_and_a_folder() {
 
     house.ends(&format!("{ANN} file hide /trip"), 0, "hid 3 files");
     assert!(house.paths("/trip/").is_empty());
-    house.ends(&format!("{ANN} file unhide /home/ann/hidden/trip"), 0, "put back 3 files");
+    house.ends(&format!("{ANN} file unhide /home/ann/hidden/trip"), 0, "\n  /trip/day/b.jpg");
     assert_eq!(house.paths("/trip/"), all);
 }
 
@@ -101,6 +101,17 @@ fn videos_and_raw_files_follow_only_on_evidence() {
     house.put("/roll/a.mov", clip(HEIC_TAKEN));
     house.ends(&format!("{ANN} file mv /roll/a.heic /home/ann/"), 0, "4 files");
     assert_eq!(house.paths("/roll/"), ["/roll/a.nef"]);
+}
+
+#[test]
+fn unhiding_a_photo_brings_back_its_raw_file_and_its_video() {
+    let house = household();
+    house.put("/roll/a.heic", HEIC);
+    house.put("/roll/a.dng", HEIC);
+    house.put("/roll/a.mov", clip(HEIC_TAKEN));
+    house.ends(&format!("{ANN} file hide /roll/a.heic"), 0, "3 files");
+    house.says(&format!("{ANN} file unhide /home/ann/hidden/roll/a.heic"));
+    assert_eq!(house.paths("/roll/"), ["/roll/a.dng", "/roll/a.heic", "/roll/a.mov"]);
 }
 
 #[test]

@@ -1,9 +1,10 @@
 //! Writes receipts for what a folder received before it became a camera folder.
 
-use super::{contents::ContentReceipt, folders::Memory, sealed};
+use super::{contents::ContentReceipt, folders::Memory};
 use crate::{
     Capsules, Change, FolderPath,
     record::Record,
+    sealed,
     trash::{Trash, VERSIONS},
 };
 use althing_media_kinds::MediaKind;

@@ -2,10 +2,10 @@
 
 use super::{
     folders::{Camera, Memory},
+    naming,
     phones::PhoneState,
-    sealed,
 };
-use crate::{Capsules, Change, access::may, path::RESERVED};
+use crate::{Capsules, Change, access::may, path::RESERVED, sealed};
 use althing_context::{Problem, records::Record};
 use althing_operations::{Context, text::shell_word};
 use althing_protocol::{PublicKey, Result, TOKEN_ROLE};
@@ -141,7 +141,7 @@ impl Camera {
 
 impl Memory<'_> {
     pub(super) fn client_id(&self, camera: &Camera, client: &Identity) -> String {
-        sealed::segment(&self.keys, &format!("{} {}", camera.id, client.0))
+        naming::segment(&self.keys, &format!("{} {}", camera.id, client.0))
     }
 
     pub(super) fn client_key(&self, camera: &Camera, client: &Identity) -> String {

@@ -2,7 +2,7 @@
 
 use super::{
     folders::{Camera, Cameras, Memory},
-    sealed,
+    naming,
 };
 use crate::{
     Change, FilePath, Rule,
@@ -10,6 +10,7 @@ use crate::{
     keys::Keys,
     path,
     record::Record,
+    sealed,
     trash::tidied::Tidying,
 };
 use althing_context::records;
@@ -78,7 +79,7 @@ impl records::Record for ContentReceipt {
 impl Camera {
     pub(super) fn content_key(&self, keys: &Keys, hash: &str, path: Option<&str>) -> String {
         let identity = format!("{} {hash} {}", self.id, path.unwrap_or_default());
-        format!("{}contents/{}", self.base(), sealed::segment(keys, &identity))
+        format!("{}contents/{}", self.base(), naming::segment(keys, &identity))
     }
 }
 

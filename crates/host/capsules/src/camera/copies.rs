@@ -1,7 +1,7 @@
 //! S3 moves a file by a copy and a delete, which may reach different members. Only such a delete removes a photo.
 
-use super::{SyncClient, contents::is_transient, folders::Memory, sealed};
-use crate::{Capsules, Change, Found, access::may};
+use super::{SyncClient, contents::is_transient, folders::Memory, naming};
+use crate::{Capsules, Change, Found, access::may, sealed};
 use althing_context::records::Record;
 use althing_protocol::Result;
 use althing_realm::Freshness;
@@ -55,7 +55,7 @@ impl Memory<'_> {
     fn copy_key(&self, client: &SyncClient, path: &str) -> Option<String> {
         let camera = self.cameras.of(path)?;
         let identity = format!("{} {path}", self.client_id(camera, &client.identity()));
-        Some(format!("{}copies/{}", camera.base(), sealed::segment(&self.keys, &identity)))
+        Some(format!("{}copies/{}", camera.base(), naming::segment(&self.keys, &identity)))
     }
 
     /// Whether the client's delete of `file` completes a move. The catalog must be up to date.

@@ -1,10 +1,11 @@
 //! The list of camera folders. It is a single key, so that a request to any other folder costs one lookup.
 
-use super::sealed::{self, ROOT};
+use super::naming::ROOT;
 use crate::{
     Capsules, Change,
     keys::Keys,
     path::{self, composed},
+    sealed,
 };
 use althing_context::records::Record;
 use althing_protocol::{Error, Result, is_prefix};

@@ -4,9 +4,8 @@ use super::{
     SyncClient,
     folders::{Camera, Memory},
     names::Name,
-    sealed,
 };
-use crate::{Capsule, Capsules, Selection};
+use crate::{Capsule, Capsules, Selection, sealed};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, access::ReadCheck, kv};
 use futures::FutureExt;

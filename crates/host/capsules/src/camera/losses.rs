@@ -5,9 +5,11 @@ use super::{
     folders::Memory,
     manage::no_camera_folder,
     names::NameReceipt,
-    sealed,
+    naming,
 };
-use crate::{Capsules, Change, FolderPath, Found, WHOLE, access::may, path, record::Record};
+use crate::{
+    Capsules, Change, FolderPath, Found, WHOLE, access::may, path, record::Record, sealed,
+};
 use althing_operations::Context;
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::{Freshness, blocking_with, kv};
@@ -135,7 +137,7 @@ impl Memory<'_> {
     }
 
     fn want_deleted(&self, context: &Context, folder: &FolderPath) -> Result<Vec<Change>> {
-        let id = sealed::segment(&self.keys, folder);
+        let id = naming::segment(&self.keys, folder);
         let camera = self.cameras.folders.iter().find(|camera| camera.id == id);
         let prefix = format!("{}contents/", camera.ok_or_else(|| no_camera_folder(folder))?.base());
         let present = self.present_contents()?;

@@ -3,7 +3,7 @@
 use super::{
     CameraClient,
     folders::{Camera, Cameras, Memory, covers},
-    sealed,
+    naming,
 };
 use crate::{Capsules, FilePath, FolderPath, limits::CAMERA_FOLDERS_MAX, mount, path};
 use althing_context::Retries;
@@ -60,7 +60,7 @@ impl Capsules {
     pub async fn remove_camera_folder(self: &Arc<Self>, folder: &FolderPath) -> Result<()> {
         let folder = folder.clone();
         let removed = self.edit_cameras(move |memory, folders| {
-            let id = sealed::segment(&memory.keys, &folder);
+            let id = naming::segment(&memory.keys, &folder);
             let at = folders
                 .iter()
                 .position(|camera| camera.id == id)
@@ -169,7 +169,7 @@ impl Memory<'_> {
             .filter(|private| folder.contains(private))
             .collect();
         Ok(Camera {
-            id: sealed::segment(&self.keys, folder),
+            id: naming::segment(&self.keys, folder),
             folder: folder.to_string(),
             except: except.into_iter().collect(),
             since: self.view.applied().index,

@@ -22,8 +22,8 @@ mod listing;
 mod losses;
 mod manage;
 mod names;
+mod naming;
 mod phones;
-mod sealed;
 mod senders;
 mod sync;
 

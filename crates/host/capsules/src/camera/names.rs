@@ -5,9 +5,9 @@ use super::{
     clients::Identity,
     contents::{Verdict, is_transient},
     folders::{Camera, Memory},
-    sealed,
+    naming,
 };
-use crate::{Capsule, Change, Measure, record::Record};
+use crate::{Capsule, Change, Measure, record::Record, sealed};
 use althing_context::records;
 use althing_protocol::Result;
 use althing_realm::kv;
@@ -107,7 +107,7 @@ impl Memory<'_> {
     }
 
     fn name_key(&self, camera: &Camera, client: &SyncClient, path: &str) -> String {
-        self.names_prefix(camera, &client.identity()) + &sealed::segment(&self.keys, path)
+        self.names_prefix(camera, &client.identity()) + &naming::segment(&self.keys, path)
     }
 
     pub(super) fn name(&self, client: &SyncClient, path: &str) -> Result<Option<Name>> {

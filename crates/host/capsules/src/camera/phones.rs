@@ -8,9 +8,8 @@ use super::{
     clients::Identity,
     folders::{Camera, Memory},
     manage::no_camera_folder,
-    sealed,
 };
-use crate::{Capsules, Change, FolderPath};
+use crate::{Capsules, Change, FolderPath, sealed};
 use althing_context::{LastRecovery, records::Record};
 use althing_operations::Context;
 use althing_protocol::{Error, PublicKey, Result};

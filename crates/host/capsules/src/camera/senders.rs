@@ -4,7 +4,7 @@
 use super::{
     SyncClient,
     folders::{Camera, Memory},
-    sealed,
+    naming,
 };
 use crate::Change;
 use althing_media_kinds::litter::Litter;
@@ -52,6 +52,6 @@ impl Memory<'_> {
     }
 
     fn senders_prefix(&self, camera: &Camera, directory: &str) -> String {
-        format!("{}senders/{}/", camera.base(), sealed::segment(&self.keys, directory))
+        format!("{}senders/{}/", camera.base(), naming::segment(&self.keys, directory))
     }
 }

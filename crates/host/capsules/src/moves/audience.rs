@@ -142,18 +142,24 @@ impl Audiences {
             && !lost.any(|grant| grant.exclusive || grant.method == OPENED)
     }
 
-    /// Adds what `transfers` would expose to `exposure`. Blocks.
+    /// Adds what `transfers` would expose to `exposure`, once the `arriving` rules are set. Blocks.
     pub(super) fn compare(
         &self,
         view: &View,
         transfers: &[Transfer],
+        arriving: &[Rule],
         exposure: &mut Exposure,
     ) -> Result<()> {
         let mut compared = HashSet::new();
         for transfer @ Transfer { source, to } in transfers {
-            let rule = Rule::of(view, to)?;
-            if compared.insert([self.zone(&source.path, &source.rule), self.zone(to, &rule)]) {
-                self.compare_one(view, transfer, &rule, exposure)?;
+            let stored = Rule::of(view, to)?;
+            let nearer = arriving.iter().rfind(|rule| {
+                rule.prefix.len() >= stored.prefix.len()
+                    && is_prefix(rule.prefix.as_bytes(), to.as_bytes())
+            });
+            let rule = nearer.unwrap_or(&stored);
+            if compared.insert([self.zone(&source.path, &source.rule), self.zone(to, rule)]) {
+                self.compare_one(view, transfer, rule, exposure)?;
             }
         }
         Ok(())

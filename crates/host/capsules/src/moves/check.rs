@@ -6,8 +6,9 @@ use super::{
     route::{Page, Transfer},
 };
 use crate::{
-    Capsules, Selection,
+    Capsules, Rule, Selection,
     access::may,
+    inherit::Heir,
     limits::{PAGE_ITEMS_MAX, PATHS_SHOWN_MAX},
     path,
 };
@@ -43,6 +44,8 @@ pub(super) struct Survey {
     pub(super) exposure: Exposure,
     /// A taken path that file listings do not show, because it holds a plain value.
     pub(super) taken_by_value: Option<String>,
+    /// The rules that the move itself will set, sorted by prefix.
+    arriving: Vec<Rule>,
 }
 
 impl Capsules {
@@ -60,7 +63,8 @@ impl Capsules {
         let context = &Context { read: Freshness::Local, ..context.clone() };
         if let [route] = routes {
             let route = self.resolve_route(context, route, None).await?;
-            let check = self.survey_all(context, &route).await?.check;
+            let policies = self.plan_policies(context, &route).await?.arriving;
+            let check = self.survey_all(context, &route, &policies).await?.check;
             return Ok(MoveCheck { merges: self.merges(context, &route).await?, ..check });
         }
         if routes.iter().any(Route::is_folder) {
@@ -74,7 +78,7 @@ impl Capsules {
         Ok(self.survey(context, transfers.into(), Survey::default()).await?.check)
     }
 
-    async fn merges(self: &Arc<Self>, context: &Context, route: &Route) -> Result<bool> {
+    pub(super) async fn merges(self: &Arc<Self>, context: &Context, route: &Route) -> Result<bool> {
         if !route.is_folder() || !may(context, "list", &route.to) {
             return Ok(false);
         }
@@ -89,8 +93,10 @@ impl Capsules {
         self: &Arc<Self>,
         context: &Context,
         route: &Route,
+        policies: &[Heir],
     ) -> Result<Survey> {
-        let mut survey = Survey::default();
+        let arriving = policies.iter().map(|heir| heir.rule.clone()).collect();
+        let mut survey = Survey { arriving, ..Survey::default() };
         let mut names = HashSet::new();
         let mut after = None;
         loop {
@@ -115,7 +121,7 @@ impl Capsules {
         let context = context.clone();
         let surveyed = self.inspect(Freshness::Local, move |this, view| {
             let audiences = Audiences::of(&this.realm)?;
-            audiences.compare(view, &transfers, &mut survey.exposure)?;
+            audiences.compare(view, &transfers, &survey.arriving, &mut survey.exposure)?;
             let check = &mut survey.check;
             check.exposure = survey.exposure.describe(&this.link_keys(view)?);
             check.hides |= audiences.hides_any(&transfers);

@@ -1,15 +1,15 @@
 //! Hides and unhides a file or a folder.
 //!
-//! What is hidden lies in a [hidden folder](crate::hidden_folder) under its whole old path. So nothing else needs to
-//! remember where it came from.
+//! What is hidden lies in a [hidden folder](crate::hidden_folder) under its whole old path, so that names rarely collide.
 
 use super::{
     MoveInput, MoveStep, Route,
     copies::may_write,
     hiding::{all_taken, numbered},
+    step::Purpose,
 };
 use crate::{
-    Capsules, Change, FilePath, FolderPath, HOMES,
+    Capsules, Change, FilePath, FolderPath, HOMES, Selection,
     access::{may, need},
     hidden_folder::SEGMENT,
     path,
@@ -50,9 +50,10 @@ pub struct UnhideInput {
 }
 
 /// One transaction of hiding or unhiding.
-#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct HideStep {
-    /// The new path of the file or folder. A file gets a number if its name is taken there.
+    /// The new path. A file gets a number if its name is taken there. Unhiding a folder gives that of this step's file, or
+    /// an empty text.
     pub to: String,
     /// What has moved.
     #[serde(flatten)]
@@ -76,7 +77,7 @@ impl Capsules {
         }
         context.allow(&need("get", &from)).await?;
         let own = self.own_private_folders(context).await?;
-        if split_hidden(&own, &from).is_some() {
+        if is_hidden(&own, &from) {
             return Err(Error::conflict(format!(
                 "{from}: is hidden already; `althing file unhide` puts it back"
             )));
@@ -84,13 +85,14 @@ impl Capsules {
         let to =
             format!("{}{SEGMENT}{}", hiding_place(&own, &from, folder.as_deref())?, &from[1..]);
         let input = MoveInput { from, to, after, sign, ..MoveInput::default() };
-        self.move_beside_others(context, input, false, along).await
+        self.move_beside_others(context, input, Purpose::Hide, along).await
     }
 
     /// Runs the next step of putting a hidden file or folder back, where the readers of that place see it again.
     ///
     /// # Errors
-    /// `denied`; `invalid` unless the path is in a hidden folder of the caller; any error of a move.
+    /// `denied`; `invalid` unless the path is in a hidden folder of the caller; `conflict` if a single file's origin is
+    /// unknown; any error of a move.
     pub async fn unhide<F: Future<Output = Result<Change>>>(
         self: &Arc<Self>,
         context: &Context,
@@ -100,22 +102,60 @@ impl Capsules {
         let from = path::rooted(&path);
         context.allow(&need("get", &from)).await?;
         let own = self.own_private_folders(context).await?;
-        let to = match split_hidden(&own, &from) {
-            None | Some("") => {
-                return Err(Error::invalid(format!(
-                    "{from}: is nothing that you have hidden; name a file or a folder below PRIVATE-FOLDER{SEGMENT}"
+        if !is_hidden(&own, &from) {
+            let place = hiding_place(&own, &from, None).unwrap_or("PRIVATE-FOLDER");
+            return Err(Error::invalid(format!(
+                "{from}: is nothing that you have hidden; name a file or a folder below {place}{SEGMENT}"
+            )));
+        }
+        if !from.ends_with('/') {
+            return self.unhide_file(context, from, sign, along).await;
+        }
+        // Each file has an origin of its own, so a step takes one.
+        let is_first = after.is_none();
+        let selection = Selection { prefix: from.clone(), after, limit: 1, ..Selection::default() };
+        let listing = self.list(context, selection).await?;
+        let Some(file) = Vec::from(listing.capsules).pop() else {
+            if is_first && listing.next.is_none() {
+                return Err(Error::not_found(format!(
+                    "{from}: does not exist, or has no files; `althing file list` shows the files and folders"
                 )));
             }
-            // It may have come from a private folder, so any guess could show it to others.
-            Some(name) if !name.contains('/') => {
-                return Err(Error::conflict(format!(
-                    "{from}: stays hidden, because its old folder is not known; move it to where you want it"
-                )));
-            }
-            Some(origin) => format!("/{origin}"),
+            let moved = MoveStep { next: listing.next, ..MoveStep::default() };
+            return Ok(HideStep { moved, ..HideStep::default() });
         };
-        let input = MoveInput { from, to, widen: true, after, sign, ..MoveInput::default() };
-        self.move_beside_others(context, input, true, along).await
+        let mut step = HideStep::default();
+        match self.unhide_file(context, file.path.clone(), sign, along).await {
+            Ok(done) => step = done,
+            Err(error) => step.moved.skip(&file, error)?,
+        }
+        step.moved.next = listing.next;
+        Ok(step)
+    }
+
+    /// `from` may be a folder's marker.
+    async fn unhide_file<F: Future<Output = Result<Change>>>(
+        self: &Arc<Self>,
+        context: &Context,
+        from: String,
+        sign: bool,
+        along: impl Fn(Route) -> F,
+    ) -> Result<HideStep> {
+        let Some(to) = self.origin_of(&from).await? else {
+            self.open(context, &from, false).await?;
+            // It may never have been shared, so any guess could show it to others.
+            return Err(Error::conflict(format!(
+                "{from}: stays hidden, because its old folder is not known; move it to where you want it"
+            )));
+        };
+        if from.ends_with('/') {
+            let marker = self.rename(context, &from, &to).await?;
+            let change = self.conclude(context, marker, sign).await?;
+            let moved = MoveStep { paths: vec![from], change, ..MoveStep::default() };
+            return Ok(HideStep { to, moved });
+        }
+        let input = MoveInput { from, to, widen: true, sign, ..MoveInput::default() };
+        self.move_beside_others(context, input, Purpose::Unhide, along).await
     }
 
     /// The private folders that the caller reads and writes, without their final slashes.
@@ -134,13 +174,13 @@ impl Capsules {
         self: &Arc<Self>,
         context: &Context,
         mut input: MoveInput,
-        is_return: bool,
+        purpose: Purpose,
         along: impl Fn(Route) -> F,
     ) -> Result<HideStep> {
         if !input.from.ends_with('/') {
             input.to = self.free_name(context, &input.to).await?;
         }
-        match self.move_or_return(context, &input, is_return, along).await {
+        match self.move_for(purpose, context, &input, along).await {
             Ok(moved) => Ok(HideStep { to: input.to, moved }),
             // A selection may name a photo and its raw file, which goes along with the photo.
             Err(error) if error.kind == Kind::NotFound => {
@@ -168,9 +208,10 @@ impl Capsules {
     }
 }
 
-/// The rest of `path` behind the hidden folder of one of the `private` folders.
-fn split_hidden<'a>(private: &BTreeSet<String>, path: &'a str) -> Option<&'a str> {
-    private.iter().find_map(|folder| path.strip_prefix(folder.as_str())?.strip_prefix(SEGMENT))
+/// Whether `path` is in the hidden folder of one of the `private` folders.
+fn is_hidden(private: &BTreeSet<String>, path: &str) -> bool {
+    let mut rests = private.iter().filter_map(|folder| path.strip_prefix(folder.as_str()));
+    rests.any(|rest| rest.starts_with(SEGMENT))
 }
 
 /// Chooses among the caller's `own` private folders. A private file stays in its folder, and so gains no reader.

@@ -5,7 +5,9 @@
 //!   audience   compares the readers of two paths
 //!   check      predicts what a move would replace and expose
 //!   step       moves the files that fit into one transaction
+//!   settings   takes a folder's policies and snapshot schedules along
 //!   hide       finds the routes into a hidden folder, and back
+//!   origins    remembers the way back
 //!   hiding     takes a photo's companions along into a private folder, or refuses to hide it
 //!   following  takes its own previews and sidecars along in any other move
 //!   finder     asks the media feature for those companions
@@ -25,8 +27,10 @@ mod following;
 mod hide;
 mod hiding;
 pub(crate) mod late;
+mod origins;
 mod recent;
 mod route;
+mod settings;
 mod step;
 mod ties;
 

@@ -40,7 +40,7 @@ pub struct MoveInput {
     /// Replace what exists at the new paths.
     #[serde(default)]
     pub replace: bool,
-    /// Move a folder even if others then see more than they do now.
+    /// Move a folder even if others then see more than they do now, or it loses its policy.
     #[serde(default)]
     pub widen: bool,
     /// The `next` value of the previous call.
@@ -102,6 +102,14 @@ pub struct MoveFailure {
     pub message: String,
 }
 
+/// The verb that a move serves.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Purpose {
+    Move,
+    Hide,
+    Unhide,
+}
+
 impl Capsules {
     /// Runs the next step of a move. `along` supplies further writes for each file.
     ///
@@ -114,15 +122,14 @@ impl Capsules {
         input: &MoveInput,
         along: impl Fn(Route) -> F,
     ) -> Result<MoveStep> {
-        self.move_or_return(context, input, false, along).await
+        self.move_for(Purpose::Move, context, input, along).await
     }
 
-    /// See [`FileMove::is_return`].
-    pub(super) async fn move_or_return<F: Future<Output = Result<Change>>>(
+    pub(super) async fn move_for<F: Future<Output = Result<Change>>>(
         self: &Arc<Self>,
+        purpose: Purpose,
         context: &Context,
         input: &MoveInput,
-        is_return: bool,
         along: impl Fn(Route) -> F,
     ) -> Result<MoveStep> {
         // A stale read could miss a link or a private folder.
@@ -130,12 +137,12 @@ impl Capsules {
         let route = Route { from: input.from.clone(), to: input.to.clone() };
         let route = self.resolve_route(context, &route, input.after.as_deref()).await?;
         if route.is_folder() && input.after.is_none() {
-            input.check_consent(&route, &self.survey_all(context, &route).await?)?;
+            self.begin_folder(purpose, context, input, &route).boxed().await?;
         }
         let mut single = None;
         if !route.is_folder() {
             let mut file = self.begin_move(context, &route.from, &route.to).await?;
-            file.is_return = is_return;
+            file.is_return = purpose == Purpose::Unhide;
             file.wait_for_related_moves().boxed().await;
             if file.done_at().await?.is_some() {
                 return Ok(MoveStep::default());
@@ -152,7 +159,7 @@ impl Capsules {
         }
         let transfers = Arc::<[Transfer]>::from(transfers);
         let survey = self.survey(context, Arc::clone(&transfers), Survey::default()).await?;
-        input.check_consent(&route, &survey)?;
+        input.check_consent(purpose, &route, &survey)?;
         let has_photos = transfers.iter().any(|it| MediaKind::of_name(&it.source.path).is_some());
         if route.is_folder() && survey.check.hides && has_photos {
             self.check_preview_caches(context, &route).boxed().await?;
@@ -160,15 +167,33 @@ impl Capsules {
         self.transfer(context, input, &route, &transfers, single.as_ref(), along).await
     }
 
-    /// The trash follows in a step of its own, because by then a client that signs has committed the files.
+    /// Checks all files. Then the policies go ahead, so that no file is ever without its own.
+    async fn begin_folder(
+        self: &Arc<Self>,
+        purpose: Purpose,
+        context: &Context,
+        input: &MoveInput,
+        route: &Route,
+    ) -> Result<()> {
+        let policies = self.plan_policies(context, route).await?;
+        let survey = self.survey_all(context, route, &policies.arriving).await?;
+        input.check_consent(purpose, route, &survey)?;
+        if survey.check.files == 0 {
+            return Ok(());
+        }
+        self.carry_policies(context, input, route, policies).await
+    }
+
+    /// The trash and the schedules follow in a step of their own, because by then a client that signs has committed the
+    /// files.
     async fn finish_folder(
-        &self,
+        self: &Arc<Self>,
         context: &Context,
         input: &MoveInput,
         route: &Route,
     ) -> Result<()> {
         if self.trash.carry(context, route).await? || input.after.is_some() {
-            return Ok(());
+            return self.carry_schedules(context, route).boxed().await;
         }
         Err(Error::not_found(format!(
             "{}: does not exist, or has no files; `althing file list` shows the files and folders",
@@ -254,11 +279,18 @@ pub(crate) fn fit_together(one: &Change, other: &Change) -> bool {
 }
 
 impl MoveInput {
-    fn check_consent(&self, route: &Route, survey: &Survey) -> Result<()> {
+    fn check_consent(&self, purpose: Purpose, route: &Route, survey: &Survey) -> Result<()> {
         let outcome = if self.after.is_some() { "the move stopped" } else { "nothing was moved" };
         if !self.replace && !survey.check.taken.is_empty() {
+            let remedy = match purpose {
+                Purpose::Move => "choose another target, or add --replace",
+                Purpose::Hide => {
+                    "first hide the files of those names one by one, which numbers them"
+                }
+                Purpose::Unhide => "try again",
+            };
             return Err(Error::conflict(format!(
-                "{} would be replaced, so {outcome}; choose another target, or add --replace",
+                "{} would be replaced, so {outcome}; {remedy}",
                 name_taken(survey)
             )));
         }
@@ -272,14 +304,15 @@ impl MoveInput {
         };
         let private = survey.exposure.private.as_deref().map(|it| it.trim_end_matches('/'));
         let remedy = match private.and_then(|it| route.destination(&format!("{it}/"))) {
+            _ if purpose == Purpose::Hide => "choose a private folder that is yours alone".into(),
             Some(folder) => format!(
-                "have an owner run `althing private add {} NAME` first",
+                "have an owner run `althing private add {} NAME` first, or add --widen",
                 shell_word(folder.trim_end_matches('/'))
             ),
-            None => "choose another target".into(),
+            None => "choose another target, or add --widen".into(),
         };
         Err(Error::conflict(format!(
-            "{}: others would see more at {}, so {outcome}: {exposure}; {remedy}, or add --widen",
+            "{}: others would see more at {}, so {outcome}: {exposure}; {remedy}",
             route.from, route.to
         )))
     }

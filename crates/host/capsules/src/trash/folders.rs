@@ -1,7 +1,8 @@
 //! Records when a folder was deleted as a whole, so that restoring it leaves out what it had lost before.
 
 use super::{Trash, Version};
-use crate::{Change, json, keys::Keys, path::composed};
+use crate::{Change, keys::Keys, path::composed, sealed};
+use althing_context::records::Record;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
@@ -20,12 +21,18 @@ pub(super) struct FolderDeletion {
     is_complete: bool,
 }
 
+impl Record for FolderDeletion {
+    const NOUN: &str = "deletion of a folder";
+    const VERSION: u32 = 1;
+}
+
 impl FolderDeletion {
     /// The deletions of `folder` and of the folders in it. Blocks.
     pub(super) fn within(view: &View, keys: &Keys, folder: &str) -> Result<Vec<Self>> {
         let mut all = Vec::new();
-        for (name, _) in kv::below(view, DELETIONS)? {
-            all.extend(Self::read(view, keys, &format!("{DELETIONS}{name}"))?);
+        for (name, stored) in kv::below(view, DELETIONS)? {
+            let key = format!("{DELETIONS}{name}");
+            all.extend(sealed::open::<Self>(keys, key.as_bytes(), &stored.value)?);
         }
         all.retain(|deletion| deletion.folder.starts_with(folder));
         Ok(all)
@@ -34,18 +41,6 @@ impl FolderDeletion {
     /// Whether the folder had lost `version` before it was deleted.
     pub(super) fn follows(&self, version: &Version) -> bool {
         version.path.starts_with(&self.folder) && version.position.index <= self.since
-    }
-
-    /// An unreadable record counts as missing, so that more is restored and not less.
-    fn read(view: &View, keys: &Keys, key: &str) -> Result<Option<Self>> {
-        let plain =
-            kv::get(view, key)?.and_then(|it| keys.unseal(key.as_bytes(), &it.value).ok()?);
-        Ok(plain.and_then(|plain| json::decode(key, &plain).ok()))
-    }
-
-    fn write(&self, keys: &Keys) -> Result<Change> {
-        let key = key(keys, &self.folder);
-        Ok(Change::default().put(&key, keys.seal(key.as_bytes(), &json::encode(self))?))
     }
 }
 
@@ -81,8 +76,9 @@ impl Trash {
     ) -> Result<()> {
         let change = self.records.inspect(Freshness::Linearizable, move |records, view| {
             let Some(keys) = records.keyring.get(view)? else { return Ok(Change::default()) };
-            let last = FolderDeletion::read(view, &keys, &key(&keys, &folder))?;
-            next(last, view.applied().index).map_or(Ok(Change::default()), |it| it.write(&keys))
+            let key = key(&keys, &folder);
+            let deletion = next(sealed::get(view, &keys, &key)?, view.applied().index);
+            deletion.map_or(Ok(Change::default()), |it| sealed::put(&keys, &key, &it))
         });
         self.records.commit(change.await?).await
     }

@@ -4,9 +4,10 @@
 //! because of what somebody else did.
 
 use crate::{
-    Capsules, Change, access::may, camera::is_transient, json, keys::Keys, moves::late,
-    record::Record,
+    Capsules, Change, access::may, camera::is_transient, keys::Keys, moves::late, record::Record,
+    sealed,
 };
+use althing_context::records;
 use althing_media_kinds::MediaKind;
 use althing_operations::Context;
 use althing_protocol::{PublicKey, Result};
@@ -31,6 +32,11 @@ struct Mark {
     step: Tidying,
     /// The capsule, by which its present paths are found.
     id: Uuid,
+}
+
+impl records::Record for Mark {
+    const NOUN: &str = "mark of a tidied photo";
+    const VERSION: u32 = 1;
 }
 
 /// A photo that the caller has tidied away.
@@ -59,9 +65,7 @@ pub(super) fn note(
     record: &Record,
     step: Tidying,
 ) -> Result<Change> {
-    let key = key(keys, person, record.sent_hash());
-    let mark = keys.seal(key.as_bytes(), &json::encode(&Mark { step, id: record.details.id }))?;
-    Ok(Change::default().put(&key, mark))
+    sealed::put(keys, &key(keys, person, record.sent_hash()), &Mark { step, id: record.details.id })
 }
 
 /// The change that makes the content `hash` new to `person` again. Blocks.
@@ -87,16 +91,13 @@ impl Capsules {
     ) -> Result<Option<Tidied>> {
         let is_readable = |path: &str| may(context, "get", path);
         let key = key(keys, &context.caller.key, hash);
-        let sealed = kv::get(view, &key)?;
-        // A mark whose realm key is lost counts as missing, like its photo.
-        let Some(plain) = sealed.and_then(|it| keys.unseal(key.as_bytes(), &it.value).ok()?) else {
+        let Some(Mark { step, id }) = sealed::get(view, keys, &key)? else {
             // Release 0.1.2 noted only where the photo of each path was hidden.
             let path = late::hidden_at(view, keys, wanted)?.filter(|path| is_readable(path));
             let file = path.as_ref().map(|path| self.find(view, path)).transpose()?.flatten();
             let is_same = file.is_some_and(|file| file.is_upload_of(hash));
             return Ok(is_same.then_some(Tidied { step: Tidying::Hidden, path }));
         };
-        let Mark { step, id } = json::decode(&key, &plain)?;
         let paths = self.records.index().paths_of(id);
         let path = paths.iter().find(|path| is_readable(path)).map(|path| path.to_string());
         // If a moved photo is gone, somebody else has taken it.

@@ -240,6 +240,7 @@ async fn a_hidden_folder_returns_whole_and_a_taken_name_gets_a_number() {
     for path in ["/trip/a.jpg", "/trip/day/b.jpg"] {
         house.put(ANN, path, path, false).await;
     }
+    house.put(ANN, "/trip/empty/", "", false).await;
     house.in_steps(ANN, "action:vdfs.hide.v1", json!({"path": "/trip/"})).await;
     assert_eq!(house.paths(BEN).await, [""; 0]);
     house.put(BEN, "/trip/a.jpg", "another", false).await;
@@ -247,19 +248,45 @@ async fn a_hidden_folder_returns_whole_and_a_taken_name_gets_a_number() {
     let hidden = format!("{}/hidden/trip/", home(ANN));
     let stolen = house.node.call_as(BEN, "action:vdfs.unhide.v1", json!({"path": hidden})).await;
     assert!(stolen.is_err());
-    house.call(ANN, "action:vdfs.unhide.v1", json!({"path": format!("{hidden}a.jpg")})).await;
     house.in_steps(ANN, "action:vdfs.unhide.v1", json!({"path": hidden})).await;
-    assert_eq!(house.paths(BEN).await, ["/trip/a (2).jpg", "/trip/a.jpg", "/trip/day/b.jpg"]);
+    assert_eq!(
+        house.paths(BEN).await,
+        ["/trip/a (2).jpg", "/trip/a.jpg", "/trip/day/b.jpg", "/trip/empty/"]
+    );
 }
 
 #[tokio::test]
 async fn a_file_of_unknown_origin_stays_hidden() {
     let house = House::start().await;
-    let path = format!("{}/hidden/a.jpg", home(ANN));
-    house.put(ANN, &path, "secret", false).await;
-    let refused = house.node.call_as(ANN, "action:vdfs.unhide.v1", json!({"path": path})).await;
-    assert!(refused.unwrap_err().message.contains("old folder is not known"));
-    assert_eq!(house.paths(ANN).await, [path]);
+    let [flat, sorted] = ["a.jpg", "trip/a.jpg"].map(|it| format!("{}/hidden/{it}", home(ANN)));
+    for path in [&flat, &sorted] {
+        house.put(ANN, path, path, false).await;
+        let refused = house.node.call_as(ANN, "action:vdfs.unhide.v1", json!({"path": path})).await;
+        assert!(refused.unwrap_err().message.contains("old folder is not known"));
+    }
+    let folder = json!({"path": format!("{}/hidden/trip/", home(ANN))});
+    assert_eq!(
+        house.call(ANN, "action:vdfs.unhide.v1", folder).await["failures"][0]["path"],
+        sorted
+    );
+    assert_eq!(house.paths(ANN).await, [flat, sorted]);
+}
+
+#[tokio::test]
+async fn a_file_returns_to_its_old_path_however_it_was_hidden_and_sorted_since() {
+    let house = House::start().await;
+    let origins = ["/a.jpg".to_owned(), format!("{}/phone/b.jpg", home(ANN))];
+    let hidden = |name: &str| format!("{}/hidden/{name}", home(ANN));
+    for origin in &origins {
+        house.put(ANN, origin, origin, false).await;
+        for (from, to) in [(origin.clone(), "first.jpg"), (hidden("first.jpg"), "trip/second.jpg")]
+        {
+            let input = json!({"from": from, "to": hidden(to)});
+            house.call(ANN, "action:vdfs.move_files.v1", input).await;
+        }
+        house.call(ANN, "action:vdfs.unhide.v1", json!({"path": hidden("trip/second.jpg")})).await;
+    }
+    assert_eq!(house.paths(ANN).await, origins);
 }
 
 #[tokio::test]

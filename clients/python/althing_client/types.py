@@ -1737,6 +1737,17 @@ class FaultOutput(TypedDict):
     """Its current fault."""
 
 
+FolderCopyInput = TypedDict(
+    'FolderCopyInput',
+    {
+        'after': NotRequired[str | None],
+        'from': str,
+        'sign': NotRequired[bool],
+        'to': str,
+    },
+)
+
+
 class FolderCoverInput(TypedDict):
     """The folder to describe."""
 
@@ -3330,7 +3341,7 @@ class MoveCheck(TypedDict):
 
 
 class MoveFailure(TypedDict):
-    """A file that could not be moved or deleted."""
+    """A file that could not be moved, copied or deleted."""
 
     kind: str
     """The kind of the error, like `denied`."""
@@ -6138,6 +6149,8 @@ class TrashListInput(TypedDict):
 
     after: NotRequired[str | None]
     """The `next` value of the previous page."""
+    by_folder: NotRequired[bool]
+    """List a subfolder that was deleted as a whole in `folders`, instead of its versions."""
     exact: NotRequired[bool]
     """Leave out the paths below `path`."""
     limit: NotRequired[int | None]
@@ -6146,6 +6159,19 @@ class TrashListInput(TypedDict):
     """A file or a folder. Default: `/`."""
     snapshot: NotRequired[str | None]
     """List the files of this snapshot that have since been deleted or replaced."""
+
+
+class TrashedFolder(TypedDict):
+    """A folder that was deleted as a whole."""
+
+    bytes: int
+    """Their total size."""
+    deleted_us: int
+    """When it was deleted, in microseconds since the Unix epoch."""
+    files: int
+    """How many files it held."""
+    path: str
+    """Its path, with a trailing slash."""
 
 
 class TrashedVersion(TypedDict):
@@ -7570,7 +7596,7 @@ class HideStep(TypedDict):
     next: NotRequired[str | None]
     """Set if more work may remain. Pass it as `after` in the next call."""
     paths: list[str]
-    """The old paths of the moved files, including those that follow a photo."""
+    """The old paths of the files, including those that follow a photo."""
     to: str
     """
     The new path. A file gets a number if its name is taken there. Unhiding a folder gives that of this step's file, or
@@ -8119,7 +8145,7 @@ class MoveInput(TypedDict):
 
 
 class MoveStep(TypedDict):
-    """One transaction of a move, or of moving a folder to the trash."""
+    """One transaction of moving, copying or deleting."""
 
     bytes: int
     """Their total size."""
@@ -8130,7 +8156,7 @@ class MoveStep(TypedDict):
     next: NotRequired[str | None]
     """Set if more work may remain. Pass it as `after` in the next call."""
     paths: list[str]
-    """The old paths of the moved files, including those that follow a photo."""
+    """The old paths of the files, including those that follow a photo."""
     unsigned: NotRequired[Unsigned | None]
     """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
@@ -8598,6 +8624,8 @@ class TransformInput(TypedDict):
 class TrashPage(TypedDict):
     """Trashed versions, sorted by path, then newest first."""
 
+    folders: NotRequired[list[TrashedFolder]]
+    """Only with `by_folder`."""
     next: NotRequired[str | None]
     """The `after` value for the next page, if there is one."""
     versions: list[TrashedVersion]
@@ -9757,6 +9785,8 @@ ActionExtensionRollbackV1Input = ExtensionRollbackInput
 ActionExtensionRollbackV1Output = Extension
 ActionExtensionStageV1Input = ExtensionStageInput
 ActionExtensionStageV1Output = Extension
+ActionFolderCopyV1Input = FolderCopyInput
+ActionFolderCopyV1Output = MoveStep
 ActionFolderRemoveSnapshotV1Input = ActionFolderRemoveSnapshotV1RemoveInput
 ActionFolderRemoveSnapshotV1Output = Concluded
 ActionFolderRemoveV1Input = FolderRemoveInput

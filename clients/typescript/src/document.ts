@@ -327,6 +327,11 @@ export interface Operations {
     input: components["schemas"]["ActionExtensionStageV1Input"];
     output: components["schemas"]["ActionExtensionStageV1Output"];
   };
+  /** Copies a folder, one transaction a call. Also requires sys/list and sys/get. Requires the grant sys/put at the path that the input gives (to). */
+  "action:folder.copy.v1": {
+    input: components["schemas"]["ActionFolderCopyV1Input"];
+    output: components["schemas"]["ActionFolderCopyV1Output"];
+  };
   /** Moves a folder to the trash, one transaction a call. Also requires sys/list. Requires the grant sys/delete at the path that the input gives (path). */
   "action:folder.remove.v1": {
     input: components["schemas"]["ActionFolderRemoveV1Input"];
@@ -1739,6 +1744,8 @@ export interface components {
         ActionExtensionRollbackV1Output: components["schemas"]["Extension"];
         ActionExtensionStageV1Input: components["schemas"]["ExtensionStageInput"];
         ActionExtensionStageV1Output: components["schemas"]["Extension"];
+        ActionFolderCopyV1Input: components["schemas"]["FolderCopyInput"];
+        ActionFolderCopyV1Output: components["schemas"]["MoveStep"];
         ActionFolderRemoveSnapshotV1Input: components["schemas"]["ActionFolderRemoveSnapshotV1RemoveInput"];
         ActionFolderRemoveSnapshotV1Output: components["schemas"]["Concluded"];
         /** @description The snapshot to remove. */
@@ -4527,6 +4534,20 @@ export interface components {
             /** @description With `sign`: the inputs for action:instruction.submit.v1. Submit them in order, up to the first that fails. */
             unsigned?: components["schemas"]["GrantSubmitInput"][];
         };
+        /** @description A folder to copy. */
+        FolderCopyInput: {
+            /** @description The `next` value of the previous call. */
+            after?: string | null;
+            /** @description The folder. */
+            from: string;
+            /**
+             * @description Return the transaction for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+            /** @description The path of the copy. Files that exist there are replaced. */
+            to: string;
+        };
         /** @description A folder as its parent shows it. Subfolders count, unless they are private. */
         FolderCover: {
             /** @description False if only the first files by path were read, at most 1,000. */
@@ -4823,7 +4844,7 @@ export interface components {
             index?: number | null;
             /** @description Set if more work may remain. Pass it as `after` in the next call. */
             next?: string | null;
-            /** @description The old paths of the moved files, including those that follow a photo. */
+            /** @description The old paths of the files, including those that follow a photo. */
             paths: string[];
             /**
              * @description The new path. A file gets a number if its name is taken there. Unhiding a folder gives that of this step's file, or
@@ -6727,7 +6748,7 @@ export interface components {
             /** @description The first 100 new paths that exist already, or that two files would get. */
             taken: string[];
         };
-        /** @description A file that could not be moved or deleted. */
+        /** @description A file that could not be moved, copied or deleted. */
         MoveFailure: {
             /** @description The kind of the error, like `denied`. */
             kind: string;
@@ -6793,7 +6814,7 @@ export interface components {
             /** @description The new path. */
             to: string;
         };
-        /** @description One transaction of a move, or of moving a folder to the trash. */
+        /** @description One transaction of moving, copying or deleting. */
         MoveStep: {
             /** @description Their total size. */
             bytes: number;
@@ -6803,7 +6824,7 @@ export interface components {
             index?: number | null;
             /** @description Set if more work may remain. Pass it as `after` in the next call. */
             next?: string | null;
-            /** @description The old paths of the moved files, including those that follow a photo. */
+            /** @description The old paths of the files, including those that follow a photo. */
             paths: string[];
             /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
@@ -10626,6 +10647,8 @@ export interface components {
         TrashListInput: {
             /** @description The `next` value of the previous page. */
             after?: string | null;
+            /** @description List a subfolder that was deleted as a whole in `folders`, instead of its versions. */
+            by_folder?: boolean;
             /**
              * @description Leave out the paths below `path`.
              * @default false
@@ -10643,6 +10666,8 @@ export interface components {
         };
         /** @description Trashed versions, sorted by path, then newest first. */
         TrashPage: {
+            /** @description Only with `by_folder`. */
+            folders?: components["schemas"]["TrashedFolder"][];
             /** @description The `after` value for the next page, if there is one. */
             next?: string | null;
             /** @description The versions whose paths the caller may list. */
@@ -10681,6 +10706,17 @@ export interface components {
             taken?: string[];
             /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
+        };
+        /** @description A folder that was deleted as a whole. */
+        TrashedFolder: {
+            /** @description Their total size. */
+            bytes: number;
+            /** @description When it was deleted, in microseconds since the Unix epoch. */
+            deleted_us: number;
+            /** @description How many files it held. */
+            files: number;
+            /** @description Its path, with a trailing slash. */
+            path: string;
         };
         /** @description A deleted or replaced version of a file. Times are microseconds since the Unix epoch. */
         TrashedVersion: {

@@ -105,7 +105,7 @@ impl NodeFeatures {
         // The features above touch only this machine.
         all.obey(closure.clone());
         all.add(|node| Arc::new(Closed { node, callers, folder: data_dir::realm(dir) }));
-        let address = all.add(|node| Address::new(node, &capsules, listener, dir));
+        let address = all.add(|node| Address::new(node, &capsules.keyring, listener, dir));
         // Refresh now, so that the first client gets the same certificate as before the restart.
         if let Err(error) = address.refresh().await {
             tracing::warn!(%error, "the address of the realm is not known yet");
@@ -136,14 +136,16 @@ impl NodeFeatures {
         let mqtt = all.add(|node| Mqtt::new(node, &outbound));
         all.add(|node| Mail::new(node, &capsules, &outbound));
         let alarms = all.add(|node| Alarms::new(node, &outbound, &mqtt));
-        all.add(|node| althing_automations::Automations::new(node, &capsules, &alarms, &mqtt));
+        all.add(|node| {
+            althing_automations::Automations::new(node, &capsules.keyring, &alarms, &mqtt)
+        });
         let installer = catalog.map(|catalog| all.add(|_| Installer::new(catalog)));
         // Extensions call the operations of all other features.
         let extensions = all.add(|node| {
             let lease_ttl = settings.timings.extension_lease();
             Extensions::new(node, &capsules, dir.join("extensions"), lease_ttl)
         });
-        let apps = all.add(|node| Apps::new(node, &capsules, &address, &extensions, site));
+        let apps = all.add(|node| Apps::new(node, &capsules.keyring, &address, &extensions, site));
         let schedule = all.try_add(|node| {
             let reserve_bytes = settings.data.disk_low_water_bytes.saturating_mul(2);
             let webhook = &settings.backup.heartbeat;

@@ -13,4 +13,5 @@ export type Report = Schemas["Report"];
 export type Checked = Schemas["Checked"];
 export type Collected = Schemas["Collected"];
 export type Version = Schemas["TrashedVersion"];
+export type DeletedFolder = Schemas["TrashedFolder"];
 export type TrashStep = Schemas["TrashStep"];

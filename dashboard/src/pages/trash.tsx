@@ -1,13 +1,15 @@
 import { useState } from "preact/hooks";
 import { SETTINGS } from "../access.ts";
 import { call } from "../api.ts";
-import type { TrashStep } from "../capsules/types.ts";
+import type { DeletedFolder, TrashStep } from "../capsules/types.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Unread } from "../components/capsules/unread.tsx";
 import { Versions } from "../components/capsules/versions.tsx";
 import { Failure } from "../components/failure.tsx";
+import { Time } from "../components/time.tsx";
 import { useLoaded } from "../loaded.ts";
+import { to } from "../route.ts";
 import { useSender } from "../send.ts";
 import { count, plain, size } from "../words.ts";
 
@@ -28,9 +30,10 @@ export function TrashPage({ folder }: { folder: string }) {
   const { sending, send } = useSender();
   const [isAsking, setAsking] = useState(false);
   const [progress, setProgress] = useState("");
-  const [hasEarlier, setEarlier] = useState(false);
-  const run = async ({ operation, did, left }: typeof UNDELETE | typeof EMPTY, all = false) => {
-    setEarlier(false);
+  // The folder whose restore has left earlier files out.
+  const [earlier, setEarlier] = useState<string | null>(null);
+  const run = async ({ operation, did, left }: typeof UNDELETE | typeof EMPTY, path = folder, all = false) => {
+    setEarlier(null);
     setAsking(false);
     setProgress("");
     let done = 0;
@@ -39,7 +42,7 @@ export function TrashPage({ folder }: { folder: string }) {
     let after: string | null = null;
     do {
       const step: TrashStep | null = await send(operation, {
-        path: folder,
+        path,
         after,
         ...(all && { all }),
       });
@@ -47,7 +50,7 @@ export function TrashPage({ folder }: { folder: string }) {
       done += step.capsules;
       skipped += step.skipped;
       hidden += step.hidden ?? 0;
-      if (step.earlier) setEarlier(true);
+      if (step.earlier) setEarlier(path);
       after = step.next ?? null;
       const rest = skipped > 0 ? ` ${count(skipped, "file")} ${left}.` : "";
       const withheld = hidden > 0 ? ` Left ${count(hidden, "file")} in the trash, ${HIDDEN}` : "";
@@ -57,21 +60,38 @@ export function TrashPage({ folder }: { folder: string }) {
     } while (after !== null);
   };
   const isBusy = sending.state === "waiting";
+  const showFolder = ({ path, files, bytes, deleted_us }: DeletedFolder) => (
+    <li key={path}>
+      <div>
+        <a href={to.trash(path)}>
+          <b>{plain(path)}</b>
+        </a>
+        <span class="soft">
+          {count(files, "file")} · {size(bytes)} · deleted <Time ms={deleted_us / 1_000} />
+        </span>
+      </div>
+      <Allowed to="put" at={path}>
+        <button type="button" disabled={isBusy} onClick={() => run(UNDELETE, path)}>
+          Restore folder
+        </button>
+      </Allowed>
+    </li>
+  );
   return (
     <Frame title="Trash" path={`${folder}trash`}>
       <div aria-live="polite">
         {progress && <p class="lead">{progress}</p>}
-        {hasEarlier && !isBusy && (
+        {earlier && !isBusy && (
           <p>
             Files that had been deleted or renamed earlier stay in the trash.{" "}
-            <button type="button" class="quiet" onClick={() => run(UNDELETE, true)}>
+            <button type="button" class="quiet" onClick={() => run(UNDELETE, earlier, true)}>
               Restore those too
             </button>
           </p>
         )}
         <Failure sending={sending} />
       </div>
-      <Versions path={folder}>
+      <Versions path={folder} showFolder={showFolder}>
         <div class="buttons">
           {/* One press must not bring back all that the house has deleted in a month. */}
           {folder !== "/" && (

@@ -103,6 +103,8 @@ const FILES: Step = suite("slow tests: files", &[rest("capsules"), part("faults"
         7,
         &[
             "crates/host/capsules",
+            "crates/host/chunks",
+            "crates/host/keys",
             "crates/host/vdfs",
             "crates/features/downloads",
             "crates/features/media",

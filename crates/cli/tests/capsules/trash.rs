@@ -186,8 +186,11 @@ fn destroying_a_renamed_file_names_the_versions_that_remain() {
     let house = House::new();
     house.put("/p/a", "first");
     house.put("/p/a", "second");
-    house.says("file mv /p/a /p/b");
-    house.ends("file rm /p/b --for-good", 0, "althing file versions /p/a");
+    // Versions do not follow a file to where a further grant reaches.
+    house.says("token new ann --out ann.token");
+    house.says("grant ann sys/get --prefix /q");
+    house.says("file mv /p/a /q/b");
+    house.ends("file rm /q/b --for-good", 0, "althing file versions /p/a");
     house.ends("file versions /p/a", 0, "5 B");
     assert_eq!(trashed(&house, ""), ["/p/a"]);
     house.says("file empty-trash /p/a --yes");

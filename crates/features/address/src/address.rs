@@ -1,25 +1,33 @@
 //! Watches the address directory and keeps this member's records up to date.
 
-use crate::authority::Stored;
-use crate::presence::{PRESENCES, Presence};
-use crate::probe::{self, Probed, Reachability, alone::Confirmation};
-use crate::standing::AppConflict;
-use crate::{Directory, HTTPS_LABEL, Silence, Standing, certificates, mdns, operations};
-use althing_capsules::{Capsules, Change};
-use althing_context::{
-    Duty, Feature, NodeContext, Problem, ProblemKinds, Problems, RunningNode, note_error, records,
+use crate::{
+    Directory, HTTPS_LABEL, Silence, Standing,
+    authority::Stored,
+    certificates, mdns, operations,
+    presence::{PRESENCES, Presence},
+    probe::{self, Probed, Reachability, alone::Confirmation},
+    standing::AppConflict,
 };
+use althing_context::{
+    Duty, Feature, NodeContext, Problem, ProblemKinds, Problems, RunningNode, Transaction,
+    note_error, records,
+};
+use althing_keys::Keyring;
 use althing_operations::Operation;
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, blocking};
 use futures::future::{BoxFuture, ok};
-use std::collections::BTreeSet;
-use std::net::SocketAddr;
-use std::path::Path;
-use std::sync::{Arc, Weak};
-use std::time::Duration;
-use tokio::sync::{Mutex, watch};
-use tokio::time::{sleep, timeout};
+use std::{
+    collections::BTreeSet,
+    net::SocketAddr,
+    path::Path,
+    sync::{Arc, Weak},
+    time::Duration,
+};
+use tokio::{
+    sync::{Mutex, watch},
+    time::{sleep, timeout},
+};
 
 /// Limits how often a busy realm's directory is read.
 const READ_PAUSE: Duration = Duration::from_millis(500);
@@ -81,7 +89,7 @@ pub struct Listener {
 /// Manages the realm's shared address on this node.
 pub struct Address {
     pub(crate) node: NodeContext,
-    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) keyring: Arc<Keyring>,
     /// `None` if the node only listens on loopback.
     pub(crate) listener: Option<Listener>,
     pub(crate) directory: watch::Sender<Arc<Directory>>,
@@ -101,7 +109,7 @@ impl Address {
     /// Creates the feature. It uses the default name until [`Self::refresh`] has run.
     pub fn new(
         node: NodeContext,
-        capsules: &Arc<Capsules>,
+        keyring: &Arc<Keyring>,
         listener: Option<Listener>,
         data_dir: &Path,
     ) -> Arc<Self> {
@@ -109,7 +117,7 @@ impl Address {
             listener.as_ref().map_or(Standing::Silent(Silence::Loopback), |_| Standing::Listening);
         Arc::new(Self {
             node,
-            capsules: Arc::clone(capsules),
+            keyring: Arc::clone(keyring),
             listener,
             directory: watch::Sender::default(),
             standing: watch::Sender::new(standing),
@@ -210,8 +218,9 @@ impl Address {
     pub async fn refresh(&self) -> Result<Arc<Directory>> {
         let _reading = self.reading.lock().await;
         let apps = self.apps.borrow().clone();
-        let read = move |capsules: &Capsules, view: &_| Directory::read(capsules, view, apps);
-        let directory = Arc::new(self.capsules.inspect(Freshness::Local, read).await?);
+        let keyring = Arc::clone(&self.keyring);
+        let read = move |view: &_| Directory::read(&keyring, view, apps);
+        let directory = Arc::new(self.node.read(Freshness::Local, read).await?);
         if directory != self.directory() {
             if let Some(certify) = self.listener.as_ref().and_then(|it| it.certify.clone()) {
                 let directory = Arc::clone(&directory);
@@ -306,8 +315,8 @@ impl Address {
         let me = self.node.realm.me();
         if let Some(presence) = &presence {
             let change =
-                Change::default().put(&format!("{PRESENCES}{me}"), records::encode(presence)?);
-            self.capsules.commit_as_node(change).await?;
+                Transaction::default().put(&format!("{PRESENCES}{me}"), records::encode(presence)?);
+            self.node.commit(change).await?;
         } else if !self.lacks_authority(&directory) {
             return Ok(());
         }
@@ -316,10 +325,11 @@ impl Address {
         let directory = self.refresh().await?;
         if self.lacks_authority(&directory) {
             let names = directory.names.clone();
-            let read = move |capsules: &Capsules, view: &_| Stored::read(capsules, view, &names);
-            let stored = self.capsules.inspect(Freshness::Local, read).await?;
-            if let Some(change) = stored.completion(&self.capsules, &directory.names).await? {
-                self.capsules.commit_as_node(change).await?;
+            let keyring = Arc::clone(&self.keyring);
+            let read = move |view: &_| Stored::read(&keyring, view, &names);
+            let stored = self.node.read(Freshness::Local, read).await?;
+            if let Some(change) = stored.completion(&self.keyring, &directory.names).await? {
+                self.node.commit(change).await?;
                 self.node.realm.view(Freshness::Linearizable).await?;
                 self.refresh().await?;
             }

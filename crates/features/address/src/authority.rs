@@ -7,9 +7,12 @@
 //! The intermediate is the node's own self-generated CA, so the same chain validates whichever of the two CAs a phone
 //! has installed.
 
-use crate::Names;
-use crate::certificates::{self, AUTHORITY_S, failed, new_serial, now_s};
-use althing_capsules::{Capsules, Change};
+use crate::{
+    Names,
+    certificates::{self, AUTHORITY_S, failed, new_serial, now_s},
+};
+use althing_context::Transaction;
+use althing_keys::Keyring;
 use althing_protocol::{Error, PublicKey, RealmId, Result};
 use althing_realm::{View, kv};
 use data_encoding::HEXLOWER;
@@ -20,6 +23,7 @@ use rcgen::{
 use rustls::pki_types::{CertificateDer, pem::PemObject as _};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
+use std::sync::Arc;
 use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 const AUTHORITIES: &str = "/.althing/nodes/address/authority/";
@@ -131,12 +135,12 @@ pub(crate) struct Stored {
 
 impl Stored {
     /// Loads the current generation of the CA. Blocking.
-    pub(crate) fn read(capsules: &Capsules, view: &View, names: &Names) -> Result<Self> {
+    pub(crate) fn read(keyring: &Keyring, view: &View, names: &Names) -> Result<Self> {
         let key = key_of(names.generation);
         let Some(stored) = kv::get(view, &key)? else {
             return Ok(Self { revision: 0, authority: None });
         };
-        let plain = capsules.unseal_value(view, &key, &stored.value)?;
+        let plain = keyring.unseal_value(view, &key, &stored.value)?;
         let authority = plain.and_then(|plain| serde_json::from_slice(&plain).ok());
         let authority = authority.ok_or_else(|| {
             Error::invalid(
@@ -150,18 +154,19 @@ impl Stored {
     /// Builds the write that creates or renews the CA for `names`, if needed. If two members race, one gets a conflict.
     pub(crate) async fn completion(
         &self,
-        capsules: &Capsules,
+        keyring: &Arc<Keyring>,
         names: &Names,
-    ) -> Result<Option<Change>> {
+    ) -> Result<Option<Transaction>> {
         let authority = match &self.authority {
             Some(authority) => authority.renewed(names)?,
-            None => Some(Authority::new(&capsules.realm().id(), names)?),
+            None => Some(Authority::new(&keyring.realm().id(), names)?),
         };
         let Some(authority) = authority else { return Ok(None) };
         let key = key_of(names.generation);
         let plain = serde_json::to_vec(&authority);
         let plain = Zeroizing::new(plain.map_err(failed)?);
-        let change = capsules.seal_value(&key, &plain).await?.expect(&key, Some(self.revision));
+        let sealed = keyring.seal_bytes(&key, &plain).await?;
+        let change = Transaction::default().put(&key, sealed).expect(&key, Some(self.revision));
         Ok(Some(match names.generation.checked_sub(1) {
             Some(replaced) => change.delete(&key_of(replaced)),
             None => change,

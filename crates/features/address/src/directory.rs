@@ -1,11 +1,13 @@
 //! A point-in-time view of the realm's names, reachable members and CA.
 
-use crate::authority::{Authority, Stored};
-use crate::certificates::is_home;
-use crate::names::{NAMES, Names};
-use crate::presence::{PRESENCES, Presence};
-use althing_capsules::Capsules;
+use crate::{
+    authority::{Authority, Stored},
+    certificates::is_home,
+    names::{NAMES, Names},
+    presence::{PRESENCES, Presence},
+};
 use althing_context::records::{self, Folder};
+use althing_keys::Keyring;
 use althing_protocol::{PublicKey, Result, check_address, v1};
 use althing_realm::View;
 use std::{cmp::Reverse, collections::BTreeSet};
@@ -74,19 +76,19 @@ impl Member {
 
 impl Directory {
     /// Loads the directory from `view`. Blocking.
-    pub(crate) fn read(capsules: &Capsules, view: &View, apps: BTreeSet<String>) -> Result<Self> {
+    pub(crate) fn read(keyring: &Keyring, view: &View, apps: BTreeSet<String>) -> Result<Self> {
         let names = match records::get::<Names>(view, NAMES)? {
             Some(entry) => entry.record.ok().filter(Names::are_sound),
             None => Some(Names::default()),
         };
-        let mut all = capsules.realm().members()?;
+        let mut all = keyring.realm().members()?;
         all.sort_by_key(|member| (!member.is_voter(), member.id));
         let members = all.iter().filter_map(|member| Member::read(view, member).transpose());
         let members: Vec<Member> = members.collect::<Result<_>>()?;
         // Ignore errors: the CA maintenance task reports them, and the node falls back to its own CA.
-        let stored = names.as_ref().and_then(|names| Stored::read(capsules, view, names).ok());
+        let stored = names.as_ref().and_then(|names| Stored::read(keyring, view, names).ok());
         Ok(Self {
-            me: members.iter().map(|member| member.id).find(|id| *id == capsules.realm().me()),
+            me: members.iter().map(|member| member.id).find(|id| *id == keyring.realm().me()),
             members,
             authority: stored.and_then(|stored| stored.authority),
             apps,

@@ -1,21 +1,23 @@
 //! The feature's handle and its background tasks.
 
-use crate::hook::store::Hooks;
-use crate::limits::CHECKS_MAX;
-use crate::visit::sessions::Sessions;
-use crate::{AppHost, Site, operations};
+use crate::{
+    AppHost, Site, hook::store::Hooks, limits::CHECKS_MAX, operations, visit::sessions::Sessions,
+};
 use althing_address::Address;
-use althing_capsules::Capsules;
-use althing_context::records::check_name;
-use althing_context::{Feature, NodeContext, RunningNode, Runs, Wake, words::quoted};
+use althing_context::{
+    Feature, NodeContext, RunningNode, Runs, Wake, records::check_name, words::quoted,
+};
 use althing_extensions::{App, Extensions};
+use althing_keys::Keyring;
 use althing_operations::Operation;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
 use axum::http::uri::Authority;
-use std::collections::BTreeMap;
-use std::sync::{Arc, Weak};
-use std::time::Duration;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Weak},
+    time::Duration,
+};
 use tokio::sync::{Semaphore, watch};
 
 const SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
@@ -36,13 +38,13 @@ impl Apps {
     /// Creates the feature.
     pub fn new(
         node: NodeContext,
-        capsules: &Arc<Capsules>,
+        keyring: &Arc<Keyring>,
         address: &Arc<Address>,
         extensions: &Arc<Extensions>,
         site: Site,
     ) -> Arc<Self> {
         Arc::new(Self {
-            sessions: Sessions::new(&node, capsules),
+            sessions: Sessions::new(&node, keyring),
             hooks: Hooks::new(&node.realm),
             installed: extensions.apps(),
             checks: Semaphore::new(CHECKS_MAX),

@@ -243,8 +243,8 @@ mod tests {
             configured: Vec::new(),
         };
         let apps = node.add(|it| {
-            let address = Address::new(it.clone(), &capsules, None, &data);
-            Apps::new(it, &capsules, &address, &extensions, site)
+            let address = Address::new(it.clone(), &capsules.keyring, None, &data);
+            Apps::new(it, &capsules.keyring, &address, &extensions, site)
         });
         assert!(list(Arc::clone(&apps), context(&node.realm, OWNER), Nothing {}).await.is_ok());
 

@@ -213,7 +213,7 @@ pub(crate) async fn set_grants(
     name: &str,
     required: Vec<RequiredGrant>,
 ) -> Result<()> {
-    automations.capsules.provide_keys().await?;
+    automations.keyring.provide_keys().await?;
     let keys = keys(automations, name).await?;
     let subjects: Vec<_> = keys.iter().map(|key| format!("key:{}", key.public())).collect();
     let mut wanted: Vec<v1::Grant> = Vec::new();
@@ -247,6 +247,6 @@ pub(crate) async fn set_grants(
 /// Derives the automation's signing keys, one per realm key, newest first.
 pub(crate) async fn keys(automations: &Automations, name: &str) -> Result<Vec<SecretKey>> {
     let signer = format!("{MANAGE}-{name}");
-    let capsules = Arc::clone(&automations.capsules);
-    automations.node.read(Freshness::Local, move |view| capsules.signing_keys(view, &signer)).await
+    let keyring = Arc::clone(&automations.keyring);
+    automations.node.read(Freshness::Local, move |view| keyring.signing_keys(view, &signer)).await
 }

@@ -44,11 +44,11 @@ mod words;
 pub use operations::edit_grant;
 
 use althing_alarms::Alarms;
-use althing_capsules::Capsules;
-use althing_context::records::{self, Records};
 use althing_context::{
     Duty, Feature, NamedKey, NodeContext, ProblemKinds, Problems, RunningNode, Runs, Urgency,
+    records::{self, Records},
 };
+use althing_keys::Keyring;
 use althing_mqtt::Mqtt;
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, PublicKey, Result};
@@ -64,7 +64,7 @@ pub struct Automations {
     devices: Records<device::Device>,
     mqtt: Arc<Mqtt>,
     /// Derives the signing keys from the realm keys.
-    capsules: Arc<Capsules>,
+    keyring: Arc<Keyring>,
     alarms: Arc<Alarms>,
     /// They outlive a term, so that a deposed leader still records its last attempt.
     runners: runner::Runners,
@@ -77,7 +77,7 @@ impl Automations {
     /// Creates the service without starting it.
     pub fn new(
         node: NodeContext,
-        capsules: &Arc<Capsules>,
+        keyring: &Arc<Keyring>,
         alarms: &Arc<Alarms>,
         mqtt: &Arc<Mqtt>,
     ) -> Arc<Self> {
@@ -90,7 +90,7 @@ impl Automations {
             mqtt: Arc::clone(mqtt),
             records: node.records(stored::PREFIX),
             node,
-            capsules: Arc::clone(capsules),
+            keyring: Arc::clone(keyring),
             alarms: Arc::clone(alarms),
             runners: runner::Runners::default(),
             running_node: OnceLock::new(),

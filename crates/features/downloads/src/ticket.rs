@@ -1,7 +1,8 @@
 //! The encrypted, tamper-proof part of a download URL. Only members can read it.
 
 use crate::{names::portable, selections::SelectionId};
-use althing_capsules::{Capsules, json};
+use althing_capsules::Capsules;
+use althing_context::json;
 use althing_operations::{Caller, Freshness};
 use althing_protocol::{Error, PublicKey, Result};
 use data_encoding::BASE64URL_NOPAD;
@@ -63,7 +64,7 @@ impl Ticket {
     }
 
     pub(crate) async fn address(&self, capsules: &Capsules) -> Result<String> {
-        let sealed = capsules.seal_bytes(PURPOSE, &json::encode(self)).await?;
+        let sealed = capsules.keyring.seal_bytes(PURPOSE, &json::encode(self)).await?;
         Ok(format!("{ROOT}{}/{}", BASE64URL_NOPAD.encode(&sealed), self.encoded_name()))
     }
 
@@ -73,7 +74,7 @@ impl Ticket {
         let (text, _name) = parts.ok_or_else(unknown)?;
         let sealed = BASE64URL_NOPAD.decode(text.as_bytes()).map_err(|_| unknown())?;
         let plain = capsules.inspect(Freshness::Local, move |capsules, view| {
-            capsules.unseal_value(view, PURPOSE, &sealed)?.ok_or_else(unknown)
+            capsules.keyring.unseal_value(view, PURPOSE, &sealed)?.ok_or_else(unknown)
         });
         let ticket: Self = serde_json::from_slice(&plain.await?).map_err(|_| unknown())?;
         if ticket.expires_us <= now_us {

@@ -53,7 +53,7 @@ impl Signer {
     /// Derives the extension's keys and snapshots the grant table. Blocking.
     pub(crate) fn of(capsules: &Capsules, view: &View, name: &str) -> Result<Self> {
         let (role, (table, now_us)) = (role(name), capsules.realm().grants()?);
-        let keys = capsules.signing_keys(view, &role)?;
+        let keys = capsules.keyring.signing_keys(view, &role)?;
         if keys.is_empty() {
             return Err(Error::conflict(format!(
                 "extension {name}: the realm has no keys; install the extension again"

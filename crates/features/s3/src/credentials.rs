@@ -7,7 +7,8 @@ use crate::{
     functions::Api,
     refusal::{Answer, Refusal},
 };
-use althing_capsules::{Capsules, Concluded, path::SECRETS, write_need};
+use althing_capsules::{Capsules, Concluded, write_need};
+use althing_keys::SECRETS;
 use althing_operations::{Context, Freshness, Operation, Requirement, with};
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, PublicKey, Result, SYS};
 use s3s::{
@@ -84,7 +85,7 @@ impl Api {
         let name = access_key.parse::<PublicKey>().map_err(|_| unknown())?.to_string();
         // Retry with a linearizable read, since another node may have just created the token.
         for read in [Freshness::Local, Freshness::Linearizable] {
-            let stored = self.capsules.secret(&name, read).await?;
+            let stored = self.capsules.keyring.secret(&name, read).await?;
             let secret = stored.as_ref().and_then(|bytes| str::from_utf8(bytes).ok());
             if let Some(secret) = secret.filter(|secret| self.gate.caller(secret).is_some()) {
                 self.secrets.lock().retain(|_, cached| cached.index >= index);

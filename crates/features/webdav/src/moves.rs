@@ -6,12 +6,12 @@ use althing_media_kinds::litter::{is_backup_of, is_draft_of};
 use althing_operations::text::shell_word;
 use althing_protocol::{Error, Kind, Result};
 use futures::FutureExt;
-use std::{slice, sync::Arc};
+use std::slice;
 
 /// Runs the next step of a move.
 pub(crate) async fn step(drive: &Drive, input: MoveInput) -> Result<MoveStep> {
     let route = Route { from: input.from.clone(), to: input.to.clone() };
-    match Arc::clone(&drive.tree).move_files(drive.context.clone(), input).await {
+    match drive.capsules.move_step(&drive.context, &input).await {
         Err(error) if error.kind == Kind::Conflict => {
             Err(explain_exposure(drive, &route).boxed().await.ok().flatten().unwrap_or(error))
         }

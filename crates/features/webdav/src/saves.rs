@@ -123,8 +123,7 @@ async fn publish(drive: &Drive, route: &Route, replace: bool, editor: &Editor<'_
         let attached = tree.merge_draft(route.clone()).await?;
         save.and(attached).and(removal).moving_file(from, to).expect(to, returned)
     } else {
-        let renamed = capsules.rename(context, from, to).await?;
-        renamed.and(tree.keep_id(route.clone()).await?).expect(to, Some(0))
+        capsules.name_draft(context, route).await?
     };
     capsules.commit(context, change.retyped(route)?).await.map(drop)
 }
@@ -140,13 +139,9 @@ pub(crate) async fn delete_file(drive: &Drive, path: &str, revision: Option<u64>
 ///
 /// This is a transaction of its own, because its sidecars must be older than the new content to count as stale.
 async fn bring_back(drive: &Drive, path: &str, successor: Successor) -> Result<Option<u64>> {
-    let Drive { capsules, tree, context } = drive;
-    let Some(document) = capsules.displaced(context, path, successor).await? else {
+    let Drive { capsules, context, .. } = drive;
+    let Some(restoration) = capsules.displaced(context, path, successor).await? else {
         return Ok(None);
     };
-    let mut change = document.restoration;
-    if let Some(created) = document.id_derived_from {
-        change = change.and(tree.keep_derived_id(path, created).await?);
-    }
-    capsules.commit(context, change).await.map(Some)
+    capsules.commit(context, restoration).await.map(Some)
 }

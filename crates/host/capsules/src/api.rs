@@ -1,6 +1,9 @@
 //! The operations that Rust code calls, with their inputs and outputs.
 
-use crate::{DeleteInput, moves::MoveStep};
+use crate::{
+    DeleteInput,
+    moves::{CopyFolderInput, MoveStep},
+};
 
 pub use crate::operations::{
     bytes::{Piece, ReadInput},
@@ -64,6 +67,8 @@ pub const CAPSULE_LIST: Op<ListInput, CapsulePage> = Op::new("query:capsule.list
 pub const CAPSULE_PUT: Op<PutInput, Concluded> = Op::new("action:capsule.put.v1");
 /// Copies a capsule to another path.
 pub const CAPSULE_COPY: Op<CopyInput, Concluded> = Op::new("action:capsule.copy.v1");
+/// Copies a folder.
+pub const FOLDER_COPY: Op<CopyFolderInput, MoveStep> = Op::new("action:folder.copy.v1");
 /// Moves a capsule to another path.
 pub const CAPSULE_MOVE: Op<CopyInput, Concluded> = Op::new("action:capsule.move.v1");
 /// Removes one path of a capsule.

@@ -2,12 +2,12 @@
 
 use crate::{
     FileTime, attached,
-    chunk::{self, Link},
-    keys::Keys,
     path::is_reserved,
     record::Record,
     trash::{Position, VERSIONS, Version},
 };
+use althing_chunks::chunk::{self, Link};
+use althing_keys::Keys;
 use althing_protocol::{Error, Hash, Result, is_prefix};
 use althing_realm::{View, kv};
 use bytes::Bytes;

@@ -4,10 +4,13 @@
 //! and deleted with the path. Only `kv del` leaves them behind, so an attached key is valid only if it is no older than
 //! the key at its path.
 
-use crate::{Capsules, Change, mount, record::Record};
-use althing_protocol::{Error, Result, limits::TXN_OPS_MAX};
-use althing_realm::{View, kv};
+use crate::{Capsules, Change, mount, path, record::Record};
+use althing_context::json;
+use althing_keys::Keys;
+use althing_protocol::{Error, Hash, Result, limits::TXN_OPS_MAX};
+use althing_realm::{Realm, View, kv};
 use std::ops::ControlFlow;
+use uuid::Uuid;
 
 pub use althing_protocol::capsules::attached as split;
 
@@ -15,6 +18,8 @@ pub use althing_protocol::capsules::attached as split;
 pub const PART: &str = ".vdfs";
 /// Name of a key that is rewritten with every change to attached keys, so that one condition guards them all.
 pub const HEAD: &str = "entry";
+/// Followed by the UUID of the entry, this names a key that keeps the UUID in the log when the entry is deleted.
+pub const ID: &str = "id/";
 /// Name of the key that holds the words of a paper, for the search.
 pub const WORDS: &str = "words";
 /// Maximum attached keys per path. A move must delete two sets and write one in a single transaction.
@@ -44,6 +49,23 @@ pub fn removal(view: &View, path: &str) -> Result<Change> {
     Ok(names.iter().fold(Change::default(), |change, name| change.delete(&key(path, name))))
 }
 
+/// The UUID of the entry that the log index `created` made at `path`, unless it has stored one. All nodes derive the same,
+/// so that a put need not write one.
+pub fn entry_id(realm: &Realm, path: &str, created: u64) -> Uuid {
+    let hash = Hash::of(&[&realm.id().0[..], &created.to_le_bytes(), path.as_bytes()].concat());
+    uuid::Builder::from_custom_bytes(std::array::from_fn(|at| hash.0[at])).into_uuid()
+}
+
+/// The change that gives `path` an entry with nothing but the UUID `id`.
+pub(crate) fn bare_entry(keys: &Keys, path: &str, id: Uuid) -> Result<Change> {
+    let head = json::encode(
+        &serde_json::json!({"id": id, "name": null, "entry_type": null, "metadata": {}}),
+    );
+    let (head_key, id_key) = (key(path, HEAD), key(path, &format!("{ID}{id}")));
+    let change = Change::default().put(&head_key, keys.seal(head_key.as_bytes(), &head)?);
+    Ok(change.put(&id_key, keys.seal(id_key.as_bytes(), &[])?))
+}
+
 /// Whether an entry's `head` holds only what the nodes create by themselves: a UUID, and the indexing result.
 fn is_automatic(head: impl AsRef<[u8]>) -> bool {
     let head: serde_json::Value = serde_json::from_slice(head.as_ref()).unwrap_or_default();
@@ -53,7 +75,7 @@ fn is_automatic(head: impl AsRef<[u8]>) -> bool {
 }
 
 impl Capsules {
-    /// The change that replaces the attached keys of `to` by those of `from`. Blocks.
+    /// The change that replaces the attached keys of `to` by those of `from`, and keeps the entry's UUID. Blocks.
     ///
     /// # Errors
     /// Fails if this node lacks the realm keys. Returns `conflict` if `from` has attached keys and `to` is in a mount.
@@ -65,7 +87,10 @@ impl Capsules {
             return Ok(change);
         };
         let names = names(view, from, owner.create)?;
-        if !names.is_empty() && mount::is_mounted(view, to)? {
+        if mount::is_mounted(view, to)? {
+            if names.is_empty() {
+                return Ok(change);
+            }
             let sealed = kv::get(view, &head)?.map(|it| it.value).unwrap_or_default();
             // Every entry has two attached keys: its head and its id.
             if names.iter().filter(|name| *name != WORDS).count() == 2
@@ -78,7 +103,12 @@ impl Capsules {
                  `althing file cp` copies only the file"
             )));
         }
-        Ok(change.and(self.copy_attached(view, from, to, names)?))
+        let is_derived = !names.iter().any(|name| name == HEAD);
+        let change = change.and(self.copy_attached(view, from, to, names)?);
+        if !is_derived || from.ends_with('/') || path::is_reserved(to) {
+            return Ok(change);
+        }
+        Ok(change.and(bare_entry(&keys, to, entry_id(&self.realm, from, owner.create))?))
     }
 
     /// The change that copies the attached keys with these `names` from one path to another. Blocks.

@@ -1,19 +1,18 @@
 //! Exports the realm keys and stored chunks for a backup, and restores them on a stopped node.
 
-use crate::{
-    Capsules,
+use crate::{Capsules, maintenance::each_record, record::Record};
+use althing_chunks::{
+    Disk, Hold, Roots,
     chunk::{Link, STORED_BYTES_MAX},
-    keys::Keys,
-    maintenance::each_record,
-    record::Record,
-    store::{Disk, Hold, Roots, write_whole},
 };
+use althing_context::durable::write_whole;
+use althing_keys::Keys;
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
 use althing_realm::{Freshness, View};
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 use zeroize::Zeroizing;
 
-pub use crate::store::{Refill, Root};
+pub use althing_chunks::{Refill, Root};
 
 /// Maximum size of a stored chunk.
 pub const CHUNK_BYTES_MAX: usize = STORED_BYTES_MAX;

@@ -5,7 +5,6 @@ use crate::{
     camera::{self, CameraState},
     change::Pending,
     derive::{Chains, Results},
-    keys::Keyring,
     maintenance::{self, Maintenance},
     moves::HidingState,
     operations,
@@ -13,12 +12,12 @@ use crate::{
     records::Records,
     share::{Links, Scans},
     spelling,
-    store::Store,
-    tasks::Tasks,
     trash::Trash,
     uploads::Uploads,
 };
+use althing_chunks::{Store, tasks::Tasks};
 use althing_context::{Feature, NodeContext, ProblemKinds, Problems, Urgency};
+use althing_keys::Keyring;
 use althing_operations::{Context, Operation};
 use althing_protocol::{PublicKey, Result};
 use althing_realm::{Freshness, Realm, View};
@@ -56,12 +55,20 @@ pub struct Options {
     pub scrub_every: Option<Duration>,
 }
 
+impl Options {
+    pub(crate) fn for_chunks(&self) -> althing_chunks::Options {
+        let Self { dir, bucket, free_bytes_min, is_often_off, .. } = self.clone();
+        althing_chunks::Options { dir, bucket, free_bytes_min, is_often_off }
+    }
+}
+
 /// A node's handle to the realm's capsules. Only methods that take a context check the caller's grants.
 pub struct Capsules {
     pub(crate) realm: Arc<Realm>,
     pub(crate) options: Options,
     pub(crate) tasks: Tasks,
-    pub(crate) keyring: Arc<Keyring>,
+    /// The realm keys, which seal the records.
+    pub keyring: Arc<Keyring>,
     pub(crate) store: Arc<Store>,
     pub(crate) records: Arc<Records>,
     pub(crate) maintenance: Arc<Maintenance>,
@@ -91,7 +98,7 @@ impl Capsules {
         let realm = &Arc::clone(&context.realm);
         let node = context.key.clone();
         let tasks = Tasks(context);
-        let store = Arc::new(Store::open(tasks.clone(), &options)?);
+        let store = Arc::new(Store::open(tasks.clone(), &options.for_chunks())?);
         let spare = store.local_chunks.disk.spare_keys();
         let keyring = Arc::new(Keyring::new(Arc::clone(realm), node, spare));
         let records = Arc::new(Records::new(tasks.clone(), Arc::clone(&keyring)));

@@ -6,10 +6,10 @@ use crate::{
     maintenance::passed_over,
     mount,
     moves::Turn,
-    put::Target,
     share::Move,
-    store::Hold,
+    target::Target,
 };
+use althing_chunks::Hold;
 use althing_context::{Concluded, RevisionCheck, Transaction, Unsigned};
 use althing_operations::Context;
 use althing_protocol::{
@@ -39,6 +39,12 @@ pub struct Change {
     pub(crate) moves: Vec<Move>,
     /// The caller's turns, which the change keeps until it is committed.
     pub(crate) turns: Vec<Turn>,
+}
+
+impl From<Transaction> for Change {
+    fn from(txn: Transaction) -> Self {
+        Self { txn, ..Self::default() }
+    }
 }
 
 impl Change {
@@ -165,9 +171,8 @@ impl Capsules {
     /// # Errors
     /// `conflict` when a path does not have the expected revision, and any error from the realm.
     pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
-        self.refuse_late_companion(context, &change).await?;
+        self.refuse_late_companion(&change).await?;
         self.update_links(context, &change).await?;
-        self.note_origins(context, &change).await?;
         let instructions = change.instructions(self.is_for_mount(&change).await?);
         change.check_holds(&self.realm, Freshness::Local).await?;
         let this = Arc::clone(self);
@@ -209,9 +214,8 @@ impl Capsules {
             let index = Some(self.commit(context, change).await?);
             return Ok(Concluded { index, unsigned: None });
         }
-        self.refuse_late_companion(context, &change).await?;
+        self.refuse_late_companion(&change).await?;
         self.update_links(context, &change).await?;
-        self.note_origins(context, &change).await?;
         change.check_holds(&self.realm, Freshness::Local).await?;
         let action = self.is_for_mount(&change).await?.then(|| "action:capsule.write.v1".into());
         let unsigned =

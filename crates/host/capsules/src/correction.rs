@@ -6,9 +6,10 @@
 //! A correction may also be stored in the path's entry. That one applies to records without the field.
 
 use crate::{
-    Capsules, Change, FilePath, Found,
+    Capsules, Change, Found,
     attached::{self, HEAD},
     record::Details,
+    records::Records,
 };
 use althing_media_kinds::MediaKind;
 use althing_operations::Context;
@@ -78,48 +79,39 @@ impl Capsules {
         let change = self.rewrite(context, found).await?.and(attached);
         self.commit(context, change).await.map(drop)
     }
+}
 
-    /// Gives `copy` the correction of `source`, even if the caller has replaced the metadata.
-    pub(crate) async fn copy_correction(
-        self: &Arc<Self>,
+impl Records {
+    /// Gives `copy` the correction of `source`, even if the caller has replaced the metadata. A date from an XMP file is a
+    /// fact, which the caller cannot sign, so it is returned for the node to commit. Blocks.
+    pub(crate) fn copy_correction(
+        &self,
+        view: &View,
         source: &Found,
-        to: &FilePath,
+        to: &str,
         copy: &mut Details,
-    ) -> Result<()> {
+    ) -> Result<Change> {
+        let mut facts = Change::default();
         if is_media(&source.path, copy) {
-            let source = source.clone();
-            let to = to.clone();
-            let found = self.inspect(Freshness::Local, move |_, view| {
-                Ok((source.correction(view)?, source.facts_for_copy(view, &to)?))
-            });
-            let (correction, facts) = found.await?;
             if !copy.metadata.contains_key(FIELD) {
-                set(copy, correction);
+                set(copy, source.correction(view)?);
             }
-            // A date from an XMP file is a fact, which the caller cannot sign. It stays unused if the copy fails.
-            self.commit_as_node(facts).await?;
+            facts = source.facts_for_copy(view, to)?;
         }
-        self.keep_correction(to, copy).await
+        self.keep_correction(view, to, copy).map(|()| facts)
     }
 
-    /// Gives `new` the correction of the file that it replaces, but only if both have the same content.
-    pub(crate) async fn keep_correction(
-        self: &Arc<Self>,
-        path: &FilePath,
-        new: &mut Details,
-    ) -> Result<()> {
+    /// Gives `new` the correction of the file that it replaces, but only if both have the same content. Blocks.
+    pub(crate) fn keep_correction(&self, view: &View, path: &str, new: &mut Details) -> Result<()> {
         if !is_media(path, new) || new.metadata.contains_key(FIELD) {
             return Ok(());
         }
-        let path = path.clone();
-        let hash = new.hash.clone();
-        let kept =
-            self.inspect(Freshness::Local, move |this, view| match this.find(view, &path)? {
-                Some(old) if old.record.details.hash == hash => old.correction(view),
-                Some(old) => Ok(old.date_in_entry(view)?.map(|_| NONE.to_owned())),
-                None => Ok(None),
-            });
-        set(new, kept.await?);
+        let kept = match self.find(view, path)? {
+            Some(old) if old.record.details.hash == new.hash => old.correction(view)?,
+            Some(old) => old.date_in_entry(view)?.map(|_| NONE.to_owned()),
+            None => None,
+        };
+        set(new, kept);
         Ok(())
     }
 }

@@ -4,7 +4,7 @@ use crate::{
     Capsules, Change, FilePath, FolderPath, Found, Selection,
     access::{self, may},
     attached, mount,
-    moves::{MoveStep, fit_together},
+    moves::{MoveStep, fit_together, no_files},
     path,
 };
 use althing_operations::Context;
@@ -39,7 +39,8 @@ impl Capsules {
     /// `denied`; `not-found` when the path holds no capsule; `conflict` if a companion cannot follow.
     pub async fn remove(self: &Arc<Self>, context: &Context, path: &str) -> Result<Change> {
         let path = path::rooted(path);
-        let removal = self.unlink(context, &path).await?;
+        let (removal, file) = self.plan_unlinking(context, &path).await?;
+        self.records.deletions.note(&file);
         self.as_deletion(context, &path, removal).await
     }
 
@@ -48,12 +49,20 @@ impl Capsules {
     /// # Errors
     /// `denied`; `not-found` when the path holds no capsule.
     pub async fn unlink(self: &Arc<Self>, context: &Context, path: &str) -> Result<Change> {
+        Ok(self.plan_unlinking(context, path).await?.0)
+    }
+
+    async fn plan_unlinking(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+    ) -> Result<(Change, Found)> {
         let path = FilePath::parse(path)?;
         self.allow_deleting(context, &path).await?;
         let removal = self.inspect(Freshness::Linearizable, move |this, view| {
-            this.records.require(view, &path)?;
+            let file = this.records.require(view, &path)?;
             mount::check_is_writable(view, &path)?;
-            Ok(attached::removal(view, &path)?.delete(&path))
+            Ok((attached::removal(view, &path)?.delete(&path), file))
         });
         removal.await
     }
@@ -86,11 +95,7 @@ impl Capsules {
         let files = page(input.after.clone(), TXN_OPS_MAX).await?;
         let is_recorded = self.allow_deleting(context, &folder).await.is_ok();
         match (files.is_empty(), &input.after) {
-            (true, None) => {
-                return Err(Error::not_found(format!(
-                    "{folder}: does not exist, or has no files; `althing file list` shows the files and folders"
-                )));
-            }
+            (true, None) => return Err(no_files(&folder)),
             // This is a step of its own, because by now a client that signs has committed the last files.
             (true, Some(_)) => {
                 if is_recorded && page(None, 1).await?.is_empty() {

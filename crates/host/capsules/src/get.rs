@@ -4,13 +4,13 @@ use crate::{
     Body, Capsules, FilePath, Measure, Rule, Versioning,
     access::{self, GET_RAW, need},
     derive::Measured,
-    json,
-    keys::Keys,
     mount, path,
     record::Record,
     share::{self, Positions},
-    store::Store,
 };
+use althing_chunks::Store;
+use althing_context::json;
+use althing_keys::Keys;
 use althing_operations::Context;
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{View, blocking_with};

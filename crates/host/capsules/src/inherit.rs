@@ -1,6 +1,7 @@
 //! Hands the fields of a policy down to the policies below it that do not name them.
 
-use crate::{Capsules, Change, Rule, keys::Keys, pin, record::Record};
+use crate::{Capsules, Change, Rule, pin, record::Record};
+use althing_keys::Keys;
 use althing_operations::edit::{Edit, Patch};
 use althing_protocol::{Result, is_prefix};
 use althing_realm::{Freshness, View, kv};

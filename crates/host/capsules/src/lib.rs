@@ -1,17 +1,19 @@
 //! Capsules: files of any size in the realm's path namespace.
 //!
-//! The log holds only a sealed record per capsule. Content is split into chunks and transferred directly between nodes.
+//! The log holds only a sealed record per capsule. `althing-chunks` stores the content, and `althing-keys` has the keys.
 //!
 //! ```text
 //!   put:  body ─> on-write transforms ─> store ─> record, sealed ─> change, signed by the caller's key
 //!   get:  record ─> store ─> derive: on-read transforms, cache ─> body
 //!
-//!   put, uploads, copy, change    writes          get, list             reads
-//!   policy, pin                   policies        keys, secrets         the realm keys
-//!   record, chunk                 stored bytes    wire, serve           messages between nodes
+//!   put, uploads, target, change  writes          get, list             reads
+//!   policy, pin                   policies        serve                 answers other nodes
+//!   record                        stored bytes    maintenance/          repair, moves, scrub, gc
 //!   records/                      the records in the state, and their catalog
-//!   store/                        chunks          maintenance/          repair, moves, scrub, gc
-//!   moves/                        moving and hiding files and folders
+//!   identity                      what stays the same when a file is moved or saved
+//!   migration                     gives the files of earlier releases their identities
+//!   copy                          what a copy and a move have in common
+//!   moves/                        moving, copying and hiding files and folders
 //!   delete                        deleting them
 //!   hidden_folder                 where a holder hides photos within a private folder
 //!   saves                         replacing a document with its next version
@@ -37,31 +39,27 @@ pub mod backup;
 pub mod camera;
 mod capsules;
 mod change;
-mod chunk;
 mod contents;
 mod copy;
 mod correction;
-mod counters;
 mod delete;
 mod derive;
 mod file_time;
 mod get;
 pub mod hidden_folder;
+mod identity;
 mod inherit;
-pub mod json;
-mod keys;
-mod layout;
 pub mod limits;
 mod list;
 mod lossy;
 mod maintenance;
 mod media_type;
 mod metadata;
+mod migration;
 pub mod mount;
 pub mod moves;
 mod notes;
 pub mod operations;
-mod packed;
 pub mod path;
 mod pin;
 mod placement;
@@ -73,19 +71,21 @@ mod record;
 mod records;
 pub mod saves;
 mod sealed;
-mod secrets;
 mod serve;
 pub mod share;
 pub mod spelling;
-mod store;
 mod stranded;
 mod system_files;
-mod tasks;
+mod target;
 mod trash;
 mod uploads;
-mod wire;
 
 pub use access::{need, write_need};
+pub use althing_chunks::layout::{Layout, Stripe};
+pub use althing_chunks::{
+    BucketOptions, Content, KEEPS, LABEL, PASSES, SIZE_LABEL, STREAMED, accept_disk, is_other_disk,
+    is_top_of_disk, lacks_disk,
+};
 pub use althing_context::{Concluded, Unsigned};
 pub use althing_transforms::Body;
 pub use archived::{Archived, Wanted};
@@ -96,8 +96,6 @@ pub use delete::DeleteInput;
 pub use derive::{CacheRoom, FileFacts, Measure};
 pub use file_time::FileTime;
 pub use get::{Capsule, Found, WHOLE, download};
-pub use keys::{unwrap_key, wrap_key};
-pub use layout::{Layout, Stripe};
 pub use list::{Listing, Selection};
 pub use maintenance::{
     Affected, Capacity, Checked, Collected, Drained, Exposure, Health, Holding, Inventory,
@@ -110,11 +108,6 @@ pub use policy::Rule;
 pub use private::{HOLDER_METHODS, HOMES};
 pub use put::{Attributes, Received};
 pub use record::claimed_size;
-pub use secrets::Sealer;
-pub use store::{
-    BucketOptions, Content, KEEPS, LABEL, PASSES, SIZE_LABEL, STREAMED, accept_disk, is_other_disk,
-    is_top_of_disk, lacks_disk,
-};
 pub use stranded::{Stranded, StrandedContent, StrandedFile};
 pub use system_files::{Upload, body_of, collect};
 pub use trash::{INGEST_SOURCE, PathVersion, VersionId, VersionListing, Versioning};

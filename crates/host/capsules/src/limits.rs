@@ -1,8 +1,8 @@
 //! Size, count and time limits for capsules.
 
-use althing_protocol::{Error, Result};
 use std::time::Duration;
 
+pub use althing_chunks::limits::{CHUNK_BYTES_MAX, STALL_MAX};
 pub use althing_protocol::capsules::CAPSULE_BYTES_MAX;
 
 /// Maximum path length.
@@ -11,16 +11,10 @@ pub const PATH_BYTES_MAX: usize = 2 << 10;
 pub(crate) const TYPE_BYTES_MAX: usize = 256;
 /// Maximum total size of a capsule's metadata names and values.
 pub const METADATA_BYTES_MAX: usize = 8 << 10;
-/// Maximum uncompressed chunk size.
-pub const CHUNK_BYTES_MAX: usize = 3 << 20;
-/// Target number of copies per chunk.
-pub(crate) const COPIES_MAX: usize = 3;
 /// Number of copies per chunk when disk space is low.
 pub(crate) const COPIES_MIN: usize = 2;
 /// Maximum capsules and folders per listing page.
 pub const PAGE_ITEMS_MAX: usize = 1_000;
-/// Maximum concurrent puts per node. Further puts wait.
-pub(crate) const PUTS_MAX: usize = 64;
 /// Maximum resumable uploads per node. Each counts as a put.
 pub const UPLOADS_MAX: usize = 32;
 /// Uploads per caller. Beyond this, `action:capsule.append.v1` rejects new ones.
@@ -31,10 +25,6 @@ pub const SCRATCH_BYTES_MAX: u64 = 64 << 20;
 pub(crate) const UNSIGNED_MAX: usize = 1_024;
 /// A node discards an upload or unsigned transaction that has been idle for this long.
 pub const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
-/// Inactivity timeout for transfers with clients and other nodes. Also the timeout for queued work.
-pub const STALL_MAX: Duration = Duration::from_secs(60);
-/// Maximum thumbnails and transform results in the cache. Each takes about 100 bytes of memory.
-pub(crate) const CACHED_RESULTS_MAX: usize = 200_000;
 /// Versions in the trash, excluding those kept by snapshots or versioning. Beyond this, the oldest are deleted.
 pub(crate) const TRASH_VERSIONS_MAX: usize = 1_000_000;
 /// Maximum number of manual folder snapshots. The same limit applies separately to scheduled ones.
@@ -49,12 +39,3 @@ pub(crate) const LINKS_EACH_MAX: usize = 200;
 pub(crate) const CAMERA_FOLDERS_MAX: usize = 100;
 /// Maximum paths in a response that lists damaged files or a capsule's paths.
 pub const PATHS_SHOWN_MAX: usize = 100;
-
-/// Rejects sizes above [`CAPSULE_BYTES_MAX`].
-pub(crate) fn check_size(bytes: u64) -> Result<()> {
-    if bytes <= CAPSULE_BYTES_MAX {
-        return Ok(());
-    }
-    let limit = CAPSULE_BYTES_MAX >> 40;
-    Err(Error::invalid(format!("capsule: is larger than {limit} TiB; split the file")))
-}

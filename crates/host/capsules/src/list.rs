@@ -4,13 +4,13 @@ use crate::{
     Capsules, Found, Rule,
     access::need,
     attached,
-    keys::Keys,
     limits::PAGE_ITEMS_MAX,
     mount::{self, Mounted},
     path::{self, RESERVED},
     record::Record,
     share::{BROWSE, Rights},
 };
+use althing_keys::Keys;
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::{

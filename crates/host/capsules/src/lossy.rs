@@ -1,6 +1,7 @@
 //! Marks capsules that were copied lossily, as transform output only. Such a copy may be the first half of a move.
 
-use crate::{Attributes, Capsules, Change, FilePath, Found, Measure, json};
+use crate::{Attributes, Capsules, Change, FilePath, Found, Measure};
+use althing_context::json;
 use althing_operations::Context;
 use althing_protocol::{Hash, Kind, Result};
 use althing_realm::{Freshness, kv, now_us};

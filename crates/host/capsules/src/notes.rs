@@ -3,8 +3,8 @@
 use crate::{
     Capsules, Change, Found,
     path::check_is_free,
-    put::Target,
     record::{Details, Record},
+    target::Target,
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Result};

@@ -3,10 +3,8 @@
 //! A rule is stored whole, with the values that it inherits, so the nearest one alone decides. `inherit` keeps those
 //! values current.
 
-use crate::{
-    json,
-    path::{self, IMAGES, POLICIES, PUBLISHERS},
-};
+use crate::path::{self, IMAGES, POLICIES, PUBLISHERS};
+use althing_context::json;
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{View, kv};
 use althing_transforms::{Policy, Transform, Trigger};

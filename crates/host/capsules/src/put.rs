@@ -1,27 +1,20 @@
 //! The first phase of a write: storing the data and sealing its record.
 
 use crate::{
-    Announced, Body, Capsules, Change, Content, FilePath, Rule, Versioning, WHOLE,
-    access::{self, PUT_RAW, need},
-    chunk::Packing,
-    correction,
-    keys::Keys,
+    Announced, Body, Capsules, Change, Content, FilePath, WHOLE, correction,
     limits::{METADATA_BYTES_MAX, TYPE_BYTES_MAX},
-    maintenance::{Rooms, passed_over},
     media_type::{HEAD_BYTES, sniff},
-    mount, path,
     placement::Plan,
     record::{Details, Record},
-    spelling,
-    store::Destination,
-    tasks::timed,
+    target::{Site, Target},
 };
+use althing_chunks::{Destination, tasks::timed};
 use althing_operations::Context;
 use althing_protocol::{Cause, Error, Result};
-use althing_realm::{View, now_us};
+use althing_realm::now_us;
 use althing_transforms::{Policy, Trigger};
 use data_encoding::HEXLOWER;
-use futures::{FutureExt, StreamExt, TryStreamExt};
+use futures::{StreamExt, TryStreamExt};
 use md5::{Digest, Md5};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, io, sync::Arc};
@@ -69,48 +62,6 @@ impl Attributes {
         let seen = sniff(head).map(|(kind, _)| kind).filter(|kind| *kind != "image/tiff");
         let guessed = || mime_guess::from_path(path).first_or_octet_stream().to_string();
         given.or(seen).map_or_else(guessed, str::to_owned)
-    }
-}
-
-/// An authorised write destination and its policy.
-#[derive(Clone)]
-pub(crate) struct Target {
-    pub(crate) path: FilePath,
-    pub(crate) keys: Arc<Keys>,
-    pub(crate) rule: Rule,
-    /// Whether the bytes have passed the `on-write` transforms already.
-    pub(crate) is_raw: bool,
-    pub(crate) is_mounted: bool,
-    pub(crate) announced: Announced,
-    pub(crate) versioning: Option<Versioning>,
-    pub(crate) rooms: Arc<Rooms>,
-}
-
-impl Target {
-    pub(crate) fn packing(&self) -> Packing {
-        Packing::of(&self.rule.policy)
-    }
-
-    pub(crate) fn transforms(&self) -> bool {
-        !self.is_raw && self.rule.has(Trigger::OnWrite)
-    }
-
-    /// Builds a change that stores `record` as the path's new version.
-    pub(crate) fn write(&self, record: &Record) -> Result<Change> {
-        let path = &self.path;
-        path::check_is_for_capsules(path)?;
-        if path.is_folder_marker() && record.size() > 0 {
-            return Err(Error::invalid(format!(
-                "path {path}: ends with a slash, like a folder; add the name of the file"
-            )));
-        }
-        let version_id = self.versioning.map(Versioning::new_id).unwrap_or_default();
-        let details = Details { version_id, origin: None, ..record.details.clone() };
-        let record = Record { links: record.links.clone(), details };
-        let mut change = Change::default().put(path, record.seal(&self.keys, path)?);
-        change.version_id = version_id;
-        change.target = Some(Box::new(self.clone()));
-        Ok(change)
     }
 }
 
@@ -221,57 +172,25 @@ impl Capsules {
     ) -> Result<Change> {
         attributes.check()?;
         let before = &received.target;
-        let now = self.target(context, &before.path, false).await?;
+        self.admit_write(context, &before.path).await?;
+        let (path, mut record) = (before.path.clone(), received.record(attributes));
+        let planned = self.at_site(context, move |site| {
+            let Site { records, view, .. } = &site;
+            record.details.identity = records.predecessor(view, &path).map(|it| it.identity);
+            records.keep_correction(view, &path, &mut record.details)?;
+            Ok((site.target(path, false)?, record))
+        });
+        let (now, record) = planned.await?;
         if (now.rule.writer(), now.packing()) != (before.rule.writer(), before.packing()) {
             return Err(Error::conflict(format!(
                 "capsule {}: its policy changed during the put; put it again",
                 now.path
             )));
         }
-        let mut record = received.record(attributes);
-        self.keep_correction(&now.path, &mut record.details).await?;
         let mut change = now.write(&record)?.holding(Arc::clone(&received.content.hold));
         change.is_upload = true;
         change.sent_bytes = received.sent_bytes;
         Ok(change)
-    }
-
-    pub(crate) async fn target(
-        &self,
-        context: &Context,
-        path: &str,
-        is_raw: bool,
-    ) -> Result<Target> {
-        let path = FilePath::parse(path)?;
-        access::allow_preparing(&self.realm, context, "put", &path).await?;
-        let store = Arc::clone(&self.store);
-        let records = Arc::clone(&self.records);
-        let writer = context.caller.key;
-        let find = move |view: View, keys| {
-            store.check_is_known()?;
-            mount::check_is_writable(&view, &path)?;
-            spelling::check_file(&records, &view, &path)?;
-            spelling::check_is_meant(&records.realm, &view, &writer, &path)?;
-            let rule = Rule::of(&view, &path)?;
-            let announced = Announced::default();
-            let versioning = Versioning::of(&view, &path)?;
-            let is_mounted = mount::is_mounted(&view, &path)?;
-            let rooms = Arc::new(records.rooms(&view)?);
-            let target =
-                Target { path, keys, rule, is_raw, is_mounted, announced, versioning, rooms };
-            if target.transforms() {
-                target.rule.check_trust(&view)?;
-            }
-            Ok((target, passed_over::is_behind(&view, records.realm.me(), &store.ledger)?))
-        };
-        let (target, is_passed_over) = self.keyring.provide_to(find).await?;
-        if is_passed_over {
-            passed_over::come_back(&self.records, &self.store.ledger).boxed().await?;
-        }
-        if is_raw && target.rule.has(Trigger::OnWrite) {
-            context.allow(&need(PUT_RAW, &target.path)).await?;
-        }
-        Ok(target)
     }
 
     pub(crate) async fn store_for(&self, target: Target, mut body: Body) -> Result<Received> {

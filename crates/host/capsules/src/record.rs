@@ -3,17 +3,18 @@
 //! Chunk links are stored in plaintext. The details are sealed: encrypted, with the path and links as associated data.
 
 use crate::{
-    chunk::Link,
-    json,
-    keys::Keys,
+    identity::Identity,
     placement::Placed,
     trash::{self, Disposable, Origin, VersionId},
 };
+use althing_chunks::chunk::Link;
+use althing_context::json;
+use althing_keys::Keys;
 use althing_protocol::{
     Result,
     capsules::{clear_part, split},
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
@@ -48,22 +49,15 @@ pub(crate) struct Details {
     /// See [`Capsule::notes`](crate::Capsule::notes).
     #[serde(default, skip_serializing_if = "serde_json::Value::is_null")]
     pub(crate) notes: serde_json::Value,
-    /// The UUIDs that the file had before policies rewrote it, newest first.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) earlier_ids: Vec<Uuid>,
+    /// Absent while it can be derived. See [`Record::identity`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) identity: Option<Identity>,
     /// Set if the file may skip the trash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) disposable: Option<Disposable>,
     /// Present while the capsule is in the trash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) origin: Option<Origin>,
-}
-
-impl Details {
-    /// The present UUID, and then the earlier ones.
-    pub(crate) fn ids(&self) -> impl Iterator<Item = Uuid> {
-        std::iter::once(self.id).chain(self.earlier_ids.iter().copied())
-    }
 }
 
 impl Record {
@@ -76,6 +70,11 @@ impl Record {
         self.details.sent.as_ref().map_or(&self.details.hash, |(hash, _)| hash)
     }
 
+    /// Whether this has the content of `old`. Compares hashes, since moving to a stricter policy assigns a new UUID.
+    pub(crate) fn is_made_from(&self, old: &Self) -> bool {
+        [&*self.details.hash, self.sent_hash()].contains(&&*old.details.hash)
+    }
+
     /// Encodes and seals the record for storage at `path`.
     pub(crate) fn seal(&self, keys: &Keys, path: &str) -> Result<Vec<u8>> {
         let clear = clear_part(&self.links);
@@ -86,10 +85,19 @@ impl Record {
 
     /// Decrypts a record. Returns `None` if `value` has no valid seal for `path`, and so is an ordinary value.
     pub(crate) fn open(keys: &Keys, path: &[u8], value: &[u8]) -> Result<Option<Self>> {
+        Ok(Self::open_as(keys, path, value)?.map(|(links, details)| Self { links, details }))
+    }
+
+    /// Like [`open`](Self::open), but reads the details as a `T`.
+    pub(crate) fn open_as<T: DeserializeOwned>(
+        keys: &Keys,
+        path: &[u8],
+        value: &[u8],
+    ) -> Result<Option<(Vec<Link>, T)>> {
         let Some((links, sealed)) = split(value) else { return Ok(None) };
         let clear = &value[..value.len() - sealed.len()];
         let Some(details) = keys.unseal(&[clear, path].concat(), sealed)? else { return Ok(None) };
-        Ok(Some(Self { links, details: json::decode("record of a capsule", &details)? }))
+        Ok(Some((links, json::decode("record of a capsule", &details)?)))
     }
 
     /// Like [`open`](Self::open), but also opens trashed records. Must not be used to serve client reads.
@@ -109,7 +117,7 @@ impl Record {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::Secret;
+    use althing_keys::Secret;
     use althing_protocol::Hash;
 
     #[test]

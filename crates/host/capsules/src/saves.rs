@@ -19,7 +19,7 @@ use althing_protocol::Result;
 use althing_realm::Freshness;
 use std::sync::Arc;
 
-pub use crate::trash::{Displaced, Successor};
+pub use crate::trash::Successor;
 
 /// Steps that lie further apart do not belong to one save.
 pub(crate) const SAVE_US_MAX: u64 = 5 * 60 * 1_000_000;
@@ -103,6 +103,11 @@ impl Capsules {
         // In one transaction, the trash would take the two for a move.
         self.commit(context, removal).await?;
         Ok(true)
+    }
+
+    /// Builds the change that gives a temporary file its document's name, where no file has that.
+    pub async fn name_draft(self: &Arc<Self>, context: &Context, route: &Route) -> Result<Change> {
+        Ok(self.rename(context, &route.from, &route.to).await?.expect(&route.to, Some(0)))
     }
 
     /// Whether `route` enters or leaves a private path, which calls for the checks of an ordinary move.

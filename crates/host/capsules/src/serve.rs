@@ -2,11 +2,11 @@
 
 use crate::{
     Capsules,
-    json::encode,
     maintenance::{complete, doubt},
     record::{Record, claimed_size},
-    wire::{Line, Question, Request},
 };
+use althing_chunks::wire::{Line, Question, Request};
+use althing_context::json::encode;
 use althing_peers::Pipe;
 use althing_protocol::Result;
 use althing_realm::{Bulk, View};

@@ -2,11 +2,11 @@
 
 use crate::{
     Archived, Attributes, Capsules, attached,
-    keys::Keys,
-    path::{KEYS, is_reserved},
+    path::is_reserved,
     record::{Record, claimed_size},
-    store::{Disk, Part},
 };
+use althing_chunks::{Disk, Part};
+use althing_keys::{KEYS, Keys};
 use althing_protocol::{Error, Hash, RealmId, Result, SecretKey};
 use althing_realm::{Replayed, View, access::Privacy, kv};
 use bytes::Bytes;

@@ -7,9 +7,9 @@ use crate::{
     Announced, Body, Capsules, FilePath, Received, access,
     limits::{IDLE_MAX, SCRATCH_BYTES_MAX, STALL_MAX, UPLOADS_EACH_MAX, UPLOADS_MAX},
     path,
-    put::Target,
-    tasks::{Task, timed},
+    target::Target,
 };
+use althing_chunks::tasks::{Task, timed};
 use althing_operations::Context;
 use althing_protocol::{Error, PublicKey, Result};
 use bytes::Bytes;

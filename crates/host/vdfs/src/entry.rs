@@ -7,9 +7,9 @@ use crate::{
 };
 use althing_capsules::{
     Capsules, Change, Found,
-    attached::{self, HEAD},
-    json::encode,
+    attached::{self, HEAD, ID},
 };
+use althing_context::json::encode;
 use althing_operations::Context;
 use althing_protocol::{Error, Hash, Result, json};
 use althing_realm::{
@@ -22,8 +22,7 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-/// Name prefixes for attached keys.
-pub(crate) const ID: &str = "id/";
+/// Name prefix for attached keys.
 pub(crate) const SIDECARS: &str = "sidecars/";
 
 /// Metadata fields, grouped by namespace.
@@ -79,23 +78,15 @@ impl Head {
         let stored = kv::get(view, &key)?;
         let revision = stored.as_ref().map_or(0, |stored| stored.modify);
         if let Some(stored) = stored.filter(|stored| stored.modify >= created)
-            && let Some(plain) = capsules.unseal_value(view, &key, &stored.value)?
+            && let Some(plain) = capsules.keyring.unseal_value(view, &key, &stored.value)?
         {
             let head = serde_json::from_slice(&plain).map_err(|error| {
                 Error::conflict(format!("{key}: cannot be read ({error}); upgrade this node"))
             })?;
             return Ok((head, revision));
         }
-        Ok((Self::derived(capsules, path, created), revision))
-    }
-
-    /// All nodes derive the same id, so `kv put` and `file put` need not write one.
-    fn derived(capsules: &Capsules, path: &str, created: u64) -> Self {
-        let hash = Hash::of(
-            &[&capsules.realm().id().0[..], &created.to_le_bytes(), path.as_bytes()].concat(),
-        );
-        let id = uuid::Builder::from_custom_bytes(std::array::from_fn(|at| hash.0[at])).into_uuid();
-        Self { id, ..Self::default() }
+        let id = attached::entry_id(capsules.realm(), path, created);
+        Ok((Self { id, ..Self::default() }, revision))
     }
 
     /// Builds a change that stores this header for `path`.
@@ -186,11 +177,6 @@ impl Loaded {
 }
 
 impl Tree {
-    /// The change that gives `path` the UUID of the file that was created there at the log index `created`.
-    pub async fn keep_derived_id(&self, path: &str, created: u64) -> Result<Change> {
-        Head::derived(&self.capsules, path, created).write(&self.capsules, path).await
-    }
-
     /// The metadata of the entry at `path`. No grant is checked. Blocks.
     pub fn metadata(&self, view: &View, path: &str) -> Result<Metadata> {
         let Some(content) = kv::get(view, path)? else { return Ok(Metadata::new()) };

@@ -1,7 +1,11 @@
 //! Tree entry events, derived from key changes in the log.
 
-use crate::entry::{ID, SIDECARS, id_at};
-use althing_capsules::{Capsules, FilePath, attached, path};
+use crate::entry::{SIDECARS, id_at};
+use althing_capsules::{
+    Capsules, FilePath,
+    attached::{self, ID},
+    path,
+};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result};
 use althing_realm::{ChangedKey, LogEntry, Realm, View, changed_keys};
 use serde::Serialize;

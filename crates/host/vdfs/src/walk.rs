@@ -9,7 +9,8 @@ use crate::{
     owner,
     similar::Embedding,
 };
-use althing_capsules::{Capsules, FolderPath, attached, json::encode, mount, path};
+use althing_capsules::{Capsules, FolderPath, attached, mount, path};
+use althing_context::json::encode;
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::{View, access::ReadCheck, kv};

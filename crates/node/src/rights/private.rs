@@ -222,7 +222,11 @@ impl RightsManager {
     async fn check_has_no_companions(&self, context: &Context, path: &str) -> Result<()> {
         let Some(names) = CompanionNames::of(path) else { return Ok(()) };
         for prefix in names.prefixes() {
-            let files = self.tokens.capsules.paths_starting_with(context, &prefix).await?;
+            let files = self
+                .tokens
+                .capsules
+                .search(move |it, view| it.paths_starting_with(view, &prefix))
+                .await?;
             let is_readable = |file: &&String| context.may(&need("get", file));
             if let Some(file) = files.iter().filter(is_readable).find(|it| names.contains(it)) {
                 return Err(Error::conflict(format!(

@@ -5,12 +5,20 @@ mod issue;
 pub(crate) use issue::issue;
 pub use issue::{IssueInput, Issued};
 
-use crate::rights::{Change, Changed, Rights, need_to_plan};
-use crate::{api, callers::Callers, people};
-use althing_capsules::{Capsules, need, path::SECRETS};
+use crate::{
+    api,
+    callers::Callers,
+    people,
+    rights::{Change, Changed, Rights, need_to_plan},
+};
+use althing_capsules::{Capsules, need};
 use althing_context::{Feature, NodeContext};
-use althing_operations::presets::{self, GUEST};
-use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
+use althing_keys::SECRETS;
+use althing_operations::{
+    Context, GrantTemplate, Nothing, Operation, RequiredGrant,
+    presets::{self, GUEST},
+    with,
+};
 use althing_protocol::{PublicKey, Result, SYS, TokenRole, sys};
 use althing_realm::{Realm, blocking, kv};
 use schemars::JsonSchema;

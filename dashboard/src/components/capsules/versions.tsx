@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
 import { kindOf } from "../../capsules/kinds.ts";
 import { folderOf, nameIn, subfolderOf } from "../../capsules/path.ts";
-import type { Version } from "../../capsules/types.ts";
+import type { DeletedFolder, Version } from "../../capsules/types.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
 import { plain, size } from "../../words.ts";
@@ -27,10 +27,12 @@ interface Props {
   exact?: boolean;
   /** Stands above a list that has versions. */
   children: ComponentChildren;
+  /** Shows a folder that was deleted as a whole. Without this, its files are listed. */
+  showFolder?: (folder: DeletedFolder) => ComponentChildren;
 }
 
 /** The versions of a file or folder that are in the trash. */
-export function Versions({ path, exact = false, children }: Props) {
+export function Versions({ path, exact = false, children, showFolder }: Props) {
   const [after, setAfter] = useState<string | null>(null);
   const [exposed, setExposed] = useState<string | null>(null);
   // The replaced version takes the row of the restored one, so a second click would undo the first.
@@ -38,10 +40,13 @@ export function Versions({ path, exact = false, children }: Props) {
   const { value, error } = useAnswer("query:trash.list.v1", {
     path,
     exact,
+    by_folder: showFolder !== undefined,
     after,
     limit: PAGE_ITEMS,
   });
   const versions = value?.versions ?? [];
+  const folders = value?.folders ?? [];
+  const isEmpty = versions.length + folders.length === 0;
   return (
     <>
       {!exact && <Problem error={error} />}
@@ -58,13 +63,14 @@ export function Versions({ path, exact = false, children }: Props) {
           </button>
         </p>
       )}
-      {!exact && value && versions.length === 0 && (
+      {!exact && value && isEmpty && (
         <Empty icon={Trash2} title="The trash is empty">
           Deleted and replaced files stay in the trash for 30 days, unless a policy says otherwise.
         </Empty>
       )}
-      {versions.length > 0 && children}
+      {!isEmpty && children}
       <ul class="list versions">
+        {showFolder && folders.map(showFolder)}
         {versions.map((version) => (
           <Item
             key={`${version.path} ${version.id} ${version.deleted_us}`}

@@ -31,4 +31,17 @@ export function trash(shelf: Shelf): void {
     await page.getByText("Permanently deleted 1 file.").waitFor();
     await page.getByText("The trash is empty").waitFor();
   });
+
+  test("a deleted folder is one entry, and returns as it was", async (t) => {
+    for (const name of ["a", "day/b", "unwanted"]) await shelf.put(`/shed/trip/${name}`, name);
+    await shelf.node.call("action:capsule.remove.v1", { path: "/shed/trip/unwanted" });
+    await shelf.node.call("action:folder.remove.v1", { path: "/shed/trip" });
+    const page = await shelf.open(t, "#/trash/shed/", "phone");
+    await page.getByText("2 files · 6 bytes · deleted").waitFor();
+    assert.equal(await page.locator(".versions li").count(), 1);
+    await press(page, "Restore folder");
+    await page.getByText("Restored 2 files.").waitFor();
+    await page.getByRole("link", { name: "/shed/trip/unwanted" }).waitFor();
+    assert.equal(String(await shelf.get("/shed/trip/day/b")), "day/b");
+  });
 }

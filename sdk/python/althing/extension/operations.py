@@ -820,6 +820,10 @@ class Actions:
         """Validates and stores a package, to be activated with action:extension.activate.v1. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.stage.v1", input)
 
+    def folder_copy(self, input: types.ActionFolderCopyV1Input) -> types.ActionFolderCopyV1Output:
+        """Copies a folder, one transaction a call. Also requires sys/list and sys/get. Requires the grant sys/put at the path that the input gives (to)."""
+        return self._call("action:folder.copy.v1", input)
+
     def folder_remove(self, input: types.ActionFolderRemoveV1Input) -> types.ActionFolderRemoveV1Output:
         """Moves a folder to the trash, one transaction a call. Also requires sys/list. Requires the grant sys/delete at the path that the input gives (path)."""
         return self._call("action:folder.remove.v1", input)

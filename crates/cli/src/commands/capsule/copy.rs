@@ -3,10 +3,12 @@
 use super::{
     batch::{Batch, Done, naming},
     select::{Item, Selected, check_is_no_folder, folder, placed, select, starting_with, stat},
+    steps,
 };
 use crate::{commands::private::slips, prelude::*};
 use althing_capsules::{
-    api::{CAPSULE_COPY, CopyInput},
+    api::{CAPSULE_COPY, CopyInput, FOLDER_COPY},
+    moves::CopyFolderInput,
     path::composed,
 };
 use althing_operations::text::shell_word;
@@ -47,6 +49,16 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         context.out.note(&note);
     }
     let batch = Batch::new(context.out, Some(jobs.iter().map(|(item, _)| item.size).sum()));
+    if route.is_folder() {
+        let step = async |after| {
+            let Route { from, to } = route.clone();
+            remote
+                .send(FOLDER_COPY, &CopyFolderInput { from, to, after, sign: remote.signs() })
+                .await
+        };
+        let summary = steps::run(&remote, &batch, "the copy", step).await?;
+        return batch.finish("copied", &summary, summary.tried());
+    }
     let all = batch.run("copied", jobs, async |(item, to), _| {
         let input = CopyInput { from: item.path.clone(), to, ..CopyInput::default() };
         let index = remote.transact(CAPSULE_COPY, &input).await;

@@ -78,7 +78,7 @@ async fn notes(remote: &Remote, route: &Route, check: &MoveCheck) -> Vec<String>
     let exposure = check.exposure.iter().map(|why| format!("others see more at {to}: {why}"));
     let mut notes = Vec::from_iter(exposure);
     if check.hides {
-        notes.extend(slips::of_hiding(remote, from).await);
+        notes.extend(slips::of_private_move(remote, from).await);
     } else if route.is_folder() {
         notes.extend(remnant_notes(remote, from).await);
     }

@@ -124,7 +124,7 @@ pub(crate) async fn pages(
         let page = remote.send(TRASH_LIST, &input).await?;
         versions.extend(page.versions.into_cleared());
         if page.next.is_none() || versions.len() >= limit {
-            return Ok(TrashPage { versions: versions.into_iter().collect(), next: page.next });
+            return Ok(TrashPage { versions: versions.into_iter().collect(), ..page });
         }
         input.after = page.next;
     }

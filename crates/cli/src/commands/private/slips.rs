@@ -41,13 +41,19 @@ pub(crate) async fn of_copy(remote: &Remote, from: &str, to: &str) -> Option<Str
 }
 
 /// Lists what stays visible when `from` moves into a private folder.
-pub(crate) async fn of_hiding(remote: &Remote, from: &str) -> Vec<String> {
+pub(crate) async fn of_private_move(remote: &Remote, from: &str) -> Vec<String> {
     let input = TrashListInput { path: from.into(), limit: Some(1), ..Default::default() };
     let trash = remote.send(TRASH_LIST, &input).await;
     // A file's own versions are hidden with it.
     let has_others = trash.is_ok_and(|page| page.versions.iter().any(|it| it.path != from));
     let mut notes = Vec::from_iter(has_others.then(|| trash_note(from)));
-    notes.extend(snapshot_note(remote, from).await);
+    notes.extend(of_hiding(remote, from).await);
+    notes
+}
+
+/// Lists what stays visible when `from` is hidden, which takes a folder's deleted files along.
+pub(crate) async fn of_hiding(remote: &Remote, from: &str) -> Vec<String> {
+    let mut notes = Vec::from_iter(snapshot_note(remote, from).await);
     let files = first_files(remote, from).await;
     let cameras = camera_folders(&remote.client, Freshness::Local).await.unwrap_or_default();
     let may_return = files.iter().any(|file| {

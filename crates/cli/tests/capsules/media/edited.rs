@@ -282,7 +282,7 @@ fn raw_file_that_takes_the_place_of_another_shots_does_not_join_the_two() {
 }
 
 #[test]
-fn sidecar_that_a_policy_rewrote_is_still_found_and_its_links_end_with_it() {
+fn sidecar_that_a_policy_rewrote_is_still_found_and_its_tie_ends_with_the_photo() {
     let house = household();
     house.user.write("plain.yaml", "encryption: none");
     house.says("policy set /plain plain.yaml");
@@ -293,12 +293,13 @@ fn sidecar_that_a_policy_rewrote_is_still_found_and_its_links_end_with_it() {
     house.says(&format!("{ANN} file mv /trip/a.jpg /home/ann/"));
     assert_eq!(house.paths("/"), ["/plain/a.png"]);
 
-    let links = || house.json("kv list /.althing/nodes/companion-heirs/ --all")["items"].clone();
-    assert_eq!(links().as_array().unwrap().len(), 1);
-    house.says(&format!("{ANN} file mv /home/ann/a.xmp /sidecars/"));
-    house.says("file rm /sidecars/a.xmp");
+    let ties = || house.json("kv list /.althing/nodes/ties/ --all")["items"].clone();
     forget_old_versions(&house);
-    assert_eq!(links(), json!([]));
+    assert_eq!(ties().as_array().unwrap().len(), 1);
+    house.says(&format!("{ANN} file mv /home/ann/a.jpg /trip/"));
+    house.says("file rm /trip/a.jpg");
+    forget_old_versions(&house);
+    assert_eq!(ties(), json!([]));
 }
 
 #[test]

@@ -18,8 +18,9 @@ fn earlier_versions_are_hidden_by_a_move_but_not_by_a_private_copy() {
     house.says(&format!("{ANN} file mv /nas/hidden.jpg /home/ann/"));
     house.says(&format!("{ANN} file cp /nas/shared.jpg /home/ann/"));
     house.says("file mv /nas/shared.jpg /nas/renamed.jpg");
-    house.says("file undelete /nas --all");
-    assert_eq!(house.paths("/nas/"), ["/nas/renamed.jpg", "/nas/shared.jpg"]);
+    house.says("file undelete /nas --all --replace");
+    assert_eq!(house.paths("/nas/"), ["/nas/renamed.jpg"]);
+    assert_eq!(house.bytes("file get /nas/renamed.jpg"), b"uncropped");
     assert!(house.says("file empty-trash /nas --yes --json").contains("/home/ann"));
     house.says(&format!("{ANN} file undelete /nas/hidden.jpg"));
     assert_eq!(house.bytes("file get /nas/hidden.jpg"), b"uncropped");
@@ -55,9 +56,10 @@ fn versions_from_before_a_rename_are_hidden_too() {
     house.says("file mv /album/b.jpg /album/c.jpg");
     house.says(&format!("{ANN} file mv /album/c.jpg /home/ann/"));
     assert!(!house.says("file list --deleted").contains(".jpg"));
+    let versions = house.json(&format!("{ANN} file versions /album/c.jpg")).to_string();
+    assert_eq!(versions.matches("deleted_us").count(), 2, "{versions}");
     house.says(&format!("{ANN} file undelete /album --widen"));
-    assert_eq!(house.bytes("file get /album/a.jpg"), b"first");
-    assert_eq!(house.bytes("file get /album/b.jpg"), b"second");
+    assert_eq!(house.bytes("file get /album/c.jpg"), b"second");
 }
 
 #[test]
@@ -79,8 +81,8 @@ fn hiding_leaves_the_history_of_a_file_that_had_the_name_before() {
     house.says("file mv /nas/letter /nas/sent");
     house.put("/nas/letter", "Ann's");
     house.says(&format!("{ANN} file mv /nas/letter /home/ann/"));
-    house.says("file undelete /nas --all");
-    assert_eq!(house.bytes("file get /nas/letter"), b"first");
+    house.says("file undelete /nas/sent --replace");
+    assert_eq!(house.bytes("file get /nas/sent"), b"first");
 }
 
 #[test]
@@ -125,6 +127,8 @@ fn versions_under_an_older_name_are_found_across_gaps() {
     for (number, history) in histories.into_iter().enumerate() {
         let folder = format!("/nas/{number}/");
         house.put(&format!("{folder}a"), "first");
+        // A version that a snapshot has stays at the old name.
+        house.says(&format!("file snapshot take {folder} before"));
         for step in history {
             house.says(&format!("file {}", step.replace('@', &folder)));
         }

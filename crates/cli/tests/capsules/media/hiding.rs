@@ -234,3 +234,17 @@ fn android_previews_must_be_hidden_first() {
     }
     assert!(house.paths("/").is_empty());
 }
+
+#[test]
+fn sidecar_of_a_hidden_photo_is_left_out_unless_it_comes_with_another_photo() {
+    let house = household();
+    house.says("camera add /roll");
+    house.user.write("a.xmp", "rated");
+    house.put("/nas/a.jpg", "secret");
+    house.put("/nas/a.xmp", "rated");
+    house.says(&format!("{ANN} file hide /nas/a.jpg"));
+    house.ends(&format!("{ANN} file put a.xmp /roll/"), 0, "left out 1 file");
+    house.put("/roll/b.jpg", "another photo");
+    house.says(&format!("{ANN} file put a.xmp /roll/b.xmp"));
+    assert_eq!(house.paths("/"), ["/roll/b.jpg", "/roll/b.xmp"]);
+}

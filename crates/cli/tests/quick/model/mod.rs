@@ -190,6 +190,22 @@ impl Run {
         self.model.set(to, Some(content));
         if command != "cp" {
             self.model.files.remove(from);
+            self.follow_versions(from, to, content);
+        }
+    }
+
+    /// The moved file's own versions go along, and those of earlier files stay. Each must be at one of the two paths.
+    fn follow_versions(&mut self, from: &str, to: &str, moved: Content) {
+        let trash = self.node.json("file list --deleted");
+        let has_left = |(path, content): &(String, Content)| {
+            path == from && search(&trash, from, *content).is_none()
+        };
+        for (_, content) in Vec::from_iter(self.model.trash.extract_if(.., has_left)) {
+            if content != moved {
+                find(&trash, to, content);
+                self.model.trash.insert((to.to_owned(), content));
+                self.model.history.insert((to.to_owned(), content));
+            }
         }
     }
 
@@ -245,8 +261,12 @@ impl Run {
     }
 }
 
-fn find<'a>(trash: &'a Value, path: &str, content: Content) -> &'a Value {
+fn search<'a>(trash: &'a Value, path: &str, content: Content) -> Option<&'a Value> {
     let mut versions = trash["versions"].as_array().unwrap().iter();
-    let found = versions.find(|it| it["path"] == path && it["size"] == content);
-    found.unwrap_or_else(|| panic!("version {content} of {path} is not in the trash"))
+    versions.find(|it| it["path"] == path && it["size"] == content)
+}
+
+fn find<'a>(trash: &'a Value, path: &str, content: Content) -> &'a Value {
+    search(trash, path, content)
+        .unwrap_or_else(|| panic!("version {content} of {path} is not in the trash"))
 }

@@ -2,8 +2,7 @@
 
 use super::World;
 use crate::{problems, series};
-use althing_capsules::Change;
-use althing_context::Feature as _;
+use althing_context::{Feature as _, Transaction};
 use althing_protocol::Kind;
 use althing_test_host::refused;
 use serde_json::json;
@@ -11,8 +10,8 @@ use serde_json::json;
 impl World {
     async fn with_record(key_of_record: &str, value: &str) -> Self {
         let world = Self::new().await;
-        let change = Change::default().put(key_of_record, value.as_bytes().to_vec());
-        world.node.capsules().commit_as_node(change).await.unwrap();
+        let change = Transaction::default().put(key_of_record, value.as_bytes().to_vec());
+        world.node.capsules().commit_as_node(change.into()).await.unwrap();
         world
     }
 

@@ -4,11 +4,15 @@
 //! ticket single-use across members, and lets a token sign out. It also keeps a stolen member from making passes, since
 //! the old keys still unseal after a rotation.
 
-use crate::cache::{Cache, Verified};
-use crate::limits::{PASSES_MAX, SESSION_LIFE_S, TICKET_LIFE_S};
-use althing_capsules::{Capsules, json};
-use althing_context::records::{Folder, Record, Records};
-use althing_context::{LastRecovery, NodeContext};
+use crate::{
+    cache::{Cache, Verified},
+    limits::{PASSES_MAX, SESSION_LIFE_S, TICKET_LIFE_S},
+};
+use althing_context::{
+    LastRecovery, NodeContext, json,
+    records::{Folder, Record, Records},
+};
+use althing_keys::Keyring;
 use althing_operations::Caller;
 use althing_protocol::{PublicKey, Result};
 use althing_realm::{Freshness, View};
@@ -117,16 +121,16 @@ impl Passes {
 
 pub(crate) struct Sessions {
     node: NodeContext,
-    capsules: Arc<Capsules>,
+    keyring: Arc<Keyring>,
     records: Records<Passes>,
     verified: Cache<Pass>,
 }
 
 impl Sessions {
-    pub(crate) fn new(node: &NodeContext, capsules: &Arc<Capsules>) -> Self {
+    pub(crate) fn new(node: &NodeContext, keyring: &Arc<Keyring>) -> Self {
         Self {
             node: node.clone(),
-            capsules: Arc::clone(capsules),
+            keyring: Arc::clone(keyring),
             records: node.records(PREFIX),
             verified: Cache::new(),
         }
@@ -183,7 +187,7 @@ impl Sessions {
 
     async fn issue(&self, pass: Pass) -> Result<String> {
         // The seal's random salt makes the text unguessable, even with the keys.
-        let sealed = self.capsules.seal_bytes(PURPOSE, &json::encode(&pass)).await?;
+        let sealed = self.keyring.seal_bytes(PURPOSE, &json::encode(&pass)).await?;
         let text = BASE64URL_NOPAD.encode(&sealed);
         let hash = blake3::hash(text.as_bytes());
         let now_ms = self.node.log_time_ms();
@@ -202,10 +206,10 @@ impl Sessions {
 
     async fn verify(&self, view: View, text: &str) -> Result<Option<Arc<Pass>>> {
         let hash = blake3::hash(text.as_bytes());
-        let capsules = Arc::clone(&self.capsules);
+        let keyring = Arc::clone(&self.keyring);
         let text = text.to_owned();
         let read = move |view: &View| {
-            let Some(pass) = unseal(&capsules, view, &text)? else { return Ok(None) };
+            let Some(pass) = unseal(&keyring, view, &text)? else { return Ok(None) };
             let folder = Folder::<Passes>::new(PREFIX);
             let name = pass.visitor.record_name();
             let entry = folder.get(view, &name)?;
@@ -223,9 +227,9 @@ impl Sessions {
 }
 
 /// Blocks.
-fn unseal(capsules: &Capsules, view: &View, text: &str) -> Result<Option<Pass>> {
+fn unseal(keyring: &Keyring, view: &View, text: &str) -> Result<Option<Pass>> {
     let Ok(sealed) = BASE64URL_NOPAD.decode(text.as_bytes()) else { return Ok(None) };
-    let plain = capsules.unseal_value(view, PURPOSE, &sealed)?;
+    let plain = keyring.unseal_value(view, PURPOSE, &sealed)?;
     Ok(plain.and_then(|plain| serde_json::from_slice(&plain).ok()))
 }
 
@@ -249,7 +253,7 @@ mod tests {
     /// Each call has its own lock and cache, as a member does.
     fn sessions(node: &TestNode) -> Arc<Sessions> {
         let capsules = node.capsules();
-        node.add(|context| Arc::new(Sessions::new(&context, &capsules)))
+        node.add(|context| Arc::new(Sessions::new(&context, &capsules.keyring)))
     }
 
     fn ann() -> Visitor {
@@ -304,7 +308,7 @@ mod tests {
         let sessions = sessions(&node);
         sessions.issue_cookie(ann()).await.unwrap();
         let pass = Pass { visitor: ann(), expires_ms: u64::MAX, landing: None };
-        let sealed = sessions.capsules.seal_bytes(PURPOSE, &json::encode(&pass)).await.unwrap();
+        let sealed = sessions.keyring.seal_bytes(PURPOSE, &json::encode(&pass)).await.unwrap();
         assert!(!is_session(&sessions, &BASE64URL_NOPAD.encode(&sealed)).await);
     }
 

@@ -71,7 +71,7 @@ impl World {
 
     fn start(node: &TestNode, alarms: &Arc<Alarms>, mqtt: &Arc<Mqtt>) -> Arc<Automations> {
         let capsules = node.capsules();
-        node.add(|context| Automations::new(context, &capsules, alarms, mqtt))
+        node.add(|context| Automations::new(context, &capsules.keyring, alarms, mqtt))
     }
 
     /// Starts the feature again, so that it can call the operations that the test has added.

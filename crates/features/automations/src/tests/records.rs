@@ -2,9 +2,7 @@
 
 use super::World;
 use crate::{automation::Automation, stored::PREFIX};
-use althing_capsules::Change;
-use althing_context::Feature as _;
-use althing_context::records;
+use althing_context::{Feature as _, Transaction, records};
 use althing_protocol::Kind;
 use althing_test_host::refused;
 use serde_json::{Value, json};
@@ -15,8 +13,8 @@ const RELEASED: &str = include_str!("automation-of-5919ea28.json");
 impl World {
     async fn with_record(key_of_record: &str, value: &str) -> Self {
         let world = Self::new().await;
-        let change = Change::default().put(key_of_record, value.as_bytes().to_vec());
-        world.node.capsules().commit_as_node(change).await.unwrap();
+        let change = Transaction::default().put(key_of_record, value.as_bytes().to_vec());
+        world.node.capsules().commit_as_node(change.into()).await.unwrap();
         world
     }
 

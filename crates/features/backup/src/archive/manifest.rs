@@ -4,7 +4,7 @@ use super::{
     medium::{Group, Medium, Object},
     pack::{Key, PACK_BYTES_MAX, PackId, Piece, Run},
 };
-use althing_capsules::{unwrap_key, wrap_key};
+use althing_keys::{unwrap_key, wrap_key};
 use althing_protocol::{Error, Hash, PublicKey, Result, SecretKey};
 use data_encoding::BASE64;
 use schemars::JsonSchema;

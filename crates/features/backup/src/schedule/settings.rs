@@ -163,7 +163,7 @@ impl Stored {
             return Ok(BucketKeys::default());
         }
         let sealed = BASE64.decode(self.keys.as_bytes()).unwrap_or_default();
-        let plain = capsules.unseal_value(view, SETTINGS, &sealed)?;
+        let plain = capsules.keyring.unseal_value(view, SETTINGS, &sealed)?;
         plain.and_then(|plain| serde_json::from_slice(&plain).ok()).ok_or_else(|| {
             Error::unavailable(
                 "backup schedule: this machine cannot unseal the keys of its bucket yet",
@@ -178,7 +178,9 @@ impl Stored {
     ) -> Result<Self> {
         self.keys = match *keys == BucketKeys::default() {
             true => String::new(),
-            false => BASE64.encode(&capsules.seal_bytes(SETTINGS, &stored::encode(keys)?).await?),
+            false => {
+                BASE64.encode(&capsules.keyring.seal_bytes(SETTINGS, &stored::encode(keys)?).await?)
+            }
         };
         Ok(self)
     }

@@ -108,7 +108,7 @@ fn page(
         }
         bytes += stored.value.len();
         // A realm without items may have no keys either.
-        let sealer = capsules.sealer(view)?;
+        let sealer = capsules.keyring.sealer(view)?;
         let item = SealedItem::parse(&realm_key, &stored.value)?;
         let ItemName { bucket, key } = item.name(&sealer)?;
         let (value, value_base64) = text_or_base64(item.value(&sealer)?);

@@ -1,6 +1,6 @@
 //! Tells beforehand what hiding a photo does to the files that its user may not think of.
 
-use super::{CompanionNames, describe, existing, named_after, names, namesakes};
+use super::{CompanionNames, describe, named_after, names, namesakes};
 use crate::{Media, dates, pair};
 use althing_operations::Context;
 use althing_protocol::Result;
@@ -33,13 +33,15 @@ impl Forecast {
         let mut forecast = Self::default();
         let mut candidates = Vec::new();
         for photo in photos {
-            let mut paths = forecast.add_certain(media, context, photo).await?;
+            let mut paths = forecast.add_certain(media, photo).await?;
             paths.retain(|path| !photos.contains(path));
             candidates.extend(paths.into_iter().map(|namesake| Candidate { photo, namesake }));
         }
         forecast.judge(media, context, candidates).await?;
         let results = photos.iter().filter_map(|photo| names::processed_path(photo));
-        forecast.following.extend(existing(media, results.collect()).await?);
+        let results = Vec::from_iter(results);
+        let existing = media.capsules.search(|capsules, view| capsules.existing(view, results));
+        forecast.following.extend(existing.await?);
         forecast.following.retain(|path| !photos.contains(path));
         forecast.staying.retain(|path| !photos.contains(path));
         forecast.staying = &(&forecast.staying - &forecast.following) - &forecast.beside;
@@ -47,14 +49,9 @@ impl Forecast {
     }
 
     /// Adds the former companions of `photo` that need no evidence. Returns the files that do.
-    async fn add_certain(
-        &mut self,
-        media: &Media,
-        context: &Context,
-        photo: &str,
-    ) -> Result<BTreeSet<String>> {
+    async fn add_certain(&mut self, media: &Media, photo: &str) -> Result<BTreeSet<String>> {
         let Some(names) = CompanionNames::of(photo) else { return Ok(BTreeSet::new()) };
-        let mut uncertain = BTreeSet::from_iter(namesakes(media, context, photo).await?);
+        let mut uncertain = BTreeSet::from_iter(namesakes(media, photo).await?);
         uncertain.retain(|path| pair::may_follow(photo, path));
         let mut parts = BTreeSet::new();
         for file in media.capsules.noted_companions(photo).await? {
@@ -67,23 +64,17 @@ impl Forecast {
             }
         }
         for part in &parts {
-            self.add_part(media, context, photo, part).await?;
+            self.add_part(media, photo, part).await?;
         }
         Ok(&uncertain - &parts)
     }
 
-    async fn add_part(
-        &mut self,
-        media: &Media,
-        context: &Context,
-        photo: &str,
-        part: &str,
-    ) -> Result<()> {
+    async fn add_part(&mut self, media: &Media, photo: &str, part: &str) -> Result<()> {
         if pair::stem(part) == pair::stem(photo) {
             self.beside.insert(part.to_owned());
         } else {
             self.following.insert(part.to_owned());
-            self.following.extend(named_after(media, context, part).await?);
+            self.following.extend(named_after(media, part).await?);
         }
         // An original that was kept under another name is tied only to its raw file.
         let noted = media.capsules.noted_companions(part).await?;
@@ -110,7 +101,7 @@ impl Forecast {
         for Candidate { photo, namesake } in candidates {
             let both = read.get(photo).zip(read.get(namesake.as_str()));
             if both.is_some_and(|(one, other)| pair::belongs_to_shot(one, other)) {
-                self.add_part(media, context, photo, &namesake).await?;
+                self.add_part(media, photo, &namesake).await?;
             } else {
                 self.staying.insert(namesake);
             }

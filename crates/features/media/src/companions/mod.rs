@@ -11,7 +11,7 @@ pub(crate) use names::preview_folder;
 
 use crate::{Media, MediaKind, dates, media_file::MediaFile, pair};
 use althing_capsules::{
-    Change, FileFacts, FilePath,
+    Capsules, FileFacts, FilePath,
     limits::PAGE_ITEMS_MAX,
     moves::{CompanionFinder, FormerCompanion, Kinship, Route, Tie},
     need,
@@ -19,7 +19,7 @@ use althing_capsules::{
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::{
-    Freshness,
+    Freshness, View,
     access::{ReadCheck, Visible},
 };
 use futures::{FutureExt, future::BoxFuture};
@@ -61,7 +61,7 @@ pub(crate) async fn find(
         context.allow(&need("get", &path)).await?;
         if MediaKind::of_name(&path).is_some() {
             candidates.extend(describing_paths(&path));
-            let paths = namesakes(&media, &context, &path).await?;
+            let paths = namesakes(&media, &path).await?;
             let namesakes = describe(&media, &context, paths).await?;
             if let Some(video) = pair::videos_by_picture(&namesakes).get(&*path) {
                 candidates.extend(describing_paths(&video.path));
@@ -90,16 +90,12 @@ impl CompanionFinder for Media {
         routes_outside(self, context, photo, folder).boxed()
     }
 
-    fn own_routes<'a>(
-        &'a self,
-        context: &'a Context,
-        photo: &'a Route,
-    ) -> BoxFuture<'a, Result<Vec<Route>>> {
-        own_routes(self, context, photo).boxed()
+    fn own_routes<'a>(&'a self, photo: &'a Route) -> BoxFuture<'a, Result<Vec<Route>>> {
+        own_routes(self, photo).boxed()
     }
 
-    fn ties<'a>(&'a self, context: &'a Context, path: &'a str) -> BoxFuture<'a, Result<Vec<Tie>>> {
-        ties(self, context, path).boxed()
+    fn ties(&self, view: &View, context: &Context, path: &str) -> Result<Vec<Tie>> {
+        ties(&self.capsules, view, context, path)
     }
 
     fn kinship(&self, photo: FileFacts, namesake: FileFacts) -> Option<Kinship> {
@@ -125,14 +121,10 @@ impl CompanionFinder for Media {
     fn photo_of(&self, path: &str) -> Option<String> {
         names::photo_of(path)
     }
-
-    fn keep_id(&self, companion: Route) -> BoxFuture<'_, Result<Change>> {
-        self.tree.keep_id(companion).boxed()
-    }
 }
 
 async fn routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<Route>> {
-    let paths = namesakes(media, context, &photo.from).await?;
+    let paths = namesakes(media, &photo.from).await?;
     read_evidence(media, context, &photo.from, &paths).await?;
     let noted = media.capsules.former_companions(context, photo).await?;
     let (mut separated, sidecars): (Vec<_>, _) =
@@ -175,7 +167,7 @@ async fn routes_of_shot(
     let mut routes = parts.clone();
     // Those with the present name come first, so that a former one gets the number if both want the same path.
     for part in [photo].into_iter().chain(&parts) {
-        for from in named_after(media, context, &part.from).await? {
+        for from in named_after(media, &part.from).await? {
             routes.push(Route { to: destination(part, &from), from });
         }
     }
@@ -190,10 +182,9 @@ async fn routes_of_shot(
     Ok(routes)
 }
 
-async fn own_routes(media: &Media, context: &Context, photo: &Route) -> Result<Vec<Route>> {
-    let has_namesake =
-        namesakes(media, context, &photo.from).await?.iter().any(|it| *it != photo.from);
-    let mut paths = named_after(media, context, &photo.from).await?;
+async fn own_routes(media: &Media, photo: &Route) -> Result<Vec<Route>> {
+    let has_namesake = namesakes(media, &photo.from).await?.iter().any(|it| *it != photo.from);
+    let mut paths = named_after(media, &photo.from).await?;
     // Finder moves this one itself, and fails if it is gone.
     paths.remove(&names::attribute_file(&photo.from));
     paths.retain(|path| {
@@ -203,13 +194,14 @@ async fn own_routes(media: &Media, context: &Context, photo: &Route) -> Result<V
     Ok(paths.into_iter().map(|from| Route { to: destination(photo, &from), from }).collect())
 }
 
-async fn ties(media: &Media, context: &Context, path: &str) -> Result<Vec<Tie>> {
+/// Blocks.
+fn ties(capsules: &Capsules, view: &View, context: &Context, path: &str) -> Result<Vec<Tie>> {
     let mut ties = Vec::new();
-    let mut companions = Vec::from_iter(named_after(media, context, path).await?);
-    let paths = namesakes(media, context, path).await?;
+    let mut companions = Vec::from_iter(find_named_after(capsules, view, path)?);
+    let paths = find_namesakes(capsules, view, path)?;
     let files = match paths.len() {
         0 | 1 => Vec::new(),
-        _ => describe(media, context, paths.clone()).await?,
+        _ => find_files(capsules, view, context, &paths)?,
     };
     for namesake in paths {
         if pair::may_follow(path, &namesake) {
@@ -236,25 +228,18 @@ fn kinships(path: &str, namesakes: &[Arc<MediaFile>]) -> HashMap<String, Kinship
 }
 
 /// Returns the paths of the existing previews and sidecars that are named after `file`.
-async fn named_after(media: &Media, context: &Context, file: &str) -> Result<BTreeSet<String>> {
-    let previews = media.capsules.paths_starting_with(context, &preview_folder(file)).await?;
-    let stem = pair::stem(file).unwrap_or(file);
-    let mut backups = media.capsules.paths_starting_with(context, &format!("{stem}.")).await?;
-    backups.retain(|path| names::is_xmp_backup(file, path));
-    existing(media, [names::fixed_paths(file), previews, backups].concat()).await
+async fn named_after(media: &Media, file: &str) -> Result<BTreeSet<String>> {
+    let file = file.to_owned();
+    media.capsules.search(move |capsules, view| find_named_after(capsules, view, &file)).await
 }
 
-async fn existing(media: &Media, candidates: Vec<String>) -> Result<BTreeSet<String>> {
-    let present = media.capsules.inspect(Freshness::Local, move |capsules, view| {
-        let mut paths = BTreeSet::new();
-        for path in candidates {
-            if capsules.find(view, &path)?.is_some() {
-                paths.insert(path);
-            }
-        }
-        Ok(paths)
-    });
-    present.await
+/// Blocks.
+fn find_named_after(capsules: &Capsules, view: &View, file: &str) -> Result<BTreeSet<String>> {
+    let previews = capsules.paths_starting_with(view, &preview_folder(file))?;
+    let stem = pair::stem(file).unwrap_or(file);
+    let mut backups = capsules.paths_starting_with(view, &format!("{stem}."))?;
+    backups.retain(|path| names::is_xmp_backup(file, path));
+    capsules.existing(view, [names::fixed_paths(file), previews, backups].concat())
 }
 
 /// Reads what the camera wrote into `photo` and its `namesakes`, if one of them could be a part of the same shot.
@@ -316,9 +301,15 @@ async fn readable(
 }
 
 /// Returns the pictures and videos that are named like `photo`, including itself, sorted by path.
-async fn namesakes(media: &Media, context: &Context, photo: &str) -> Result<Vec<String>> {
+async fn namesakes(media: &Media, photo: &str) -> Result<Vec<String>> {
+    let photo = photo.to_owned();
+    media.capsules.search(move |capsules, view| find_namesakes(capsules, view, &photo)).await
+}
+
+/// Blocks.
+fn find_namesakes(capsules: &Capsules, view: &View, photo: &str) -> Result<Vec<String>> {
     let Some(stem) = pair::stem(photo) else { return Ok(Vec::new()) };
-    let mut paths = media.capsules.paths_starting_with(context, &format!("{stem}.")).await?;
+    let mut paths = capsules.paths_starting_with(view, &format!("{stem}."))?;
     paths.retain(|path| pair::stem(path) == Some(stem));
     Ok(paths)
 }
@@ -329,13 +320,21 @@ async fn describe(
     paths: Vec<String>,
 ) -> Result<Vec<Arc<MediaFile>>> {
     let context = context.clone();
-    let files = media.capsules.inspect(Freshness::Local, move |capsules, view| {
-        let mut files = Vec::new();
-        for path in &paths {
-            let Some(found) = capsules.find(view, path)? else { continue };
-            files.extend(MediaFile::of(view, &context, &found)?.map(Arc::new));
-        }
-        Ok(files)
-    });
-    files.await
+    let find = move |capsules: &Capsules, view: &View| find_files(capsules, view, &context, &paths);
+    media.capsules.inspect(Freshness::Local, find).await
+}
+
+/// Blocks.
+fn find_files(
+    capsules: &Capsules,
+    view: &View,
+    context: &Context,
+    paths: &[String],
+) -> Result<Vec<Arc<MediaFile>>> {
+    let mut files = Vec::new();
+    for path in paths {
+        let Some(found) = capsules.find(view, path)? else { continue };
+        files.extend(MediaFile::of(view, context, &found)?.map(Arc::new));
+    }
+    Ok(files)
 }

@@ -84,7 +84,7 @@ fn abort_old_uploads(api: &Api, bucket: &str, lifecycle: &Lifecycle, now: u64) {
 
 /// Resolves the caller that the bucket's lifecycle deletions run as.
 async fn caller_of(api: &Api, bucket: &str, key: PublicKey) -> Answer<Caller> {
-    let secret = api.capsules.secret(&key.to_string(), Freshness::Local).await?;
+    let secret = api.capsules.keyring.secret(&key.to_string(), Freshness::Local).await?;
     let caller = secret.and_then(|secret| api.gate.caller(str::from_utf8(&secret).ok()?));
     caller.ok_or_else(|| {
         let reason = "the token that set its lifecycle is no longer valid; set the lifecycle again";

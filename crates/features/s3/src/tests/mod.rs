@@ -14,8 +14,9 @@ use crate::{
     refusal::Answer,
     settings, versions,
 };
-use althing_capsules::{Attributes, Change, WHOLE, body_of, path::SECRETS};
+use althing_capsules::{Attributes, Change, WHOLE, body_of};
 use althing_context::Feature;
+use althing_keys::SECRETS;
 use althing_operations::{Caller, GrantCheck};
 use althing_protocol::{Result, SYS, sys, v1};
 use althing_realm::{Realm, now_us};

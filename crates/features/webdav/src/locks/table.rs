@@ -1,8 +1,8 @@
 //! Stores each lock as a sealed value in the realm.
 
 use super::lock::Lock;
-use althing_capsules::{Capsules, Change, json::encode};
-use althing_context::Retries;
+use althing_capsules::{Capsules, Change};
+use althing_context::{Retries, json::encode};
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, kv};
 use parking_lot::Mutex;
@@ -124,7 +124,7 @@ fn key(name: &str) -> String {
 }
 
 fn unseal(capsules: &Capsules, view: &View, key: &str, sealed: &[u8]) -> Result<Lock> {
-    let plain = capsules.unseal_value(view, key, sealed)?.unwrap_or_default();
+    let plain = capsules.keyring.unseal_value(view, key, sealed)?.unwrap_or_default();
     serde_json::from_slice(&plain).map_err(|_| {
         Error::unavailable(format!(
             "lock {key}: cannot be read here; upgrade this node, or use another member"

@@ -210,7 +210,7 @@ impl Store {
         record: &PasswordRecord,
     ) -> Result<()> {
         let path = path_of(id);
-        let sealed = self.capsules.seal_bytes(&path, &records::encode(record)?).await?;
+        let sealed = self.capsules.keyring.seal_bytes(&path, &records::encode(record)?).await?;
         self.commit(change.put(&path, sealed)).await
     }
 
@@ -242,6 +242,6 @@ pub(super) fn path_of(id: PasswordId) -> String {
 /// A record that is unreadable opens nothing, like a missing one.
 fn read(capsules: &Capsules, view: &View, path: &str) -> Result<Option<PasswordRecord>> {
     let Some(stored) = kv::get(view, path)? else { return Ok(None) };
-    let plain = capsules.unseal_value(view, path, &stored.value)?;
+    let plain = capsules.keyring.unseal_value(view, path, &stored.value)?;
     Ok(plain.and_then(|plain| records::decode(&plain).ok()))
 }

@@ -2,10 +2,12 @@
 //!
 //! Only the password gives its own key and opens the person's, so this happens at its first use.
 
-use super::credentials::Password;
-use super::store::{PREFIX, PasswordRecord, Signer, Store, path_of};
-use althing_capsules::unwrap_key;
+use super::{
+    credentials::Password,
+    store::{PREFIX, PasswordRecord, Signer, Store, path_of},
+};
 use althing_context::{LastRecovery, Transaction};
+use althing_keys::unwrap_key;
 use althing_protocol::{Kind, Result, SecretKey};
 use althing_realm::{Freshness, kv};
 

@@ -39,6 +39,11 @@ impl SyncClient {
         Identity::of(self.caller.key, self.device.as_deref())
     }
 
+    /// An S3 key does not tell whose it is: a new one may stand for the same phone.
+    pub(super) fn person(&self) -> Option<PublicKey> {
+        self.is_phone().then_some(self.caller.key)
+    }
+
     pub(super) fn is_phone(&self) -> bool {
         self.device.is_some()
     }

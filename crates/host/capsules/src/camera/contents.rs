@@ -7,20 +7,21 @@ use super::{
 use crate::{
     Change, FilePath, Rule,
     access::{GET_RAW, may},
-    keys::Keys,
     path,
     record::Record,
     sealed,
     trash::tidied::Tidying,
 };
 use althing_context::records;
+use althing_keys::Keys;
 use althing_media_kinds::{MediaKind, is_clutter, litter::Litter};
 use althing_operations::Context;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{View, kv};
 use althing_transforms::Trigger;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// The highest number that is tried for a taken name. Some apps call every photo `image.jpg`, so a hash comes next.
 const NUMBER_MAX: usize = 100;
@@ -58,6 +59,9 @@ pub(super) struct ContentReceipt {
     pub(super) hash: String,
     /// Whether somebody has asked for the deleted file to be sent again.
     pub(super) is_wanted: bool,
+    /// The keys of the people who have sent it. Empty if they are not known, and then it counts as everybody's.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) senders: BTreeSet<String>,
 }
 
 impl ContentReceipt {
@@ -67,7 +71,12 @@ impl ContentReceipt {
             id: record.details.id,
             hash: record.sent_hash().into(),
             is_wanted: false,
+            senders: BTreeSet::new(),
         }
+    }
+
+    fn may_be_from(&self, person: Option<PublicKey>) -> bool {
+        self.senders.is_empty() || person.is_none_or(|key| self.senders.contains(&key.to_string()))
     }
 }
 
@@ -145,6 +154,7 @@ impl Memory<'_> {
     /// Builds the receipt for a file that was sent to `wanted`. Commit it only after the file.
     pub(super) fn content_receipt(
         &self,
+        person: Option<PublicKey>,
         wanted: &str,
         record: &Record,
         verdict: &Verdict,
@@ -160,7 +170,16 @@ impl Memory<'_> {
         {
             receipt.id = present.record.details.id;
         }
-        if sealed::get::<ContentReceipt>(self.view, &self.keys, &key)?.as_ref() == Some(&receipt) {
+        let known = sealed::get::<ContentReceipt>(self.view, &self.keys, &key)?;
+        receipt.senders = known.as_ref().map(|known| known.senders.clone()).unwrap_or_default();
+        match person {
+            None => receipt.senders.clear(),
+            Some(key) if known.as_ref().is_none_or(|known| !known.may_be_from(person)) => {
+                receipt.senders.insert(key.to_string());
+            }
+            Some(_) => {}
+        }
+        if known.as_ref() == Some(&receipt) {
             return Ok(Change::default());
         }
         sealed::put(&self.keys, &key, &receipt)
@@ -172,29 +191,38 @@ impl Memory<'_> {
         Ok(may(context, "get", path) && (!is_redacted || may(context, GET_RAW, path)))
     }
 
-    /// Decides about the content `hash`, sent to `wanted`.
-    pub(super) fn judge(&self, context: &Context, wanted: &str, hash: &str) -> Result<Verdict> {
+    /// Decides about the content `hash`, sent to `wanted`. `person` is the sender, if one is known.
+    pub(super) fn judge(
+        &self,
+        context: &Context,
+        person: Option<PublicKey>,
+        wanted: &str,
+        hash: &str,
+    ) -> Result<Verdict> {
         let slot = self.slot(wanted, hash)?;
         if !is_transient(wanted) && self.holds(&slot.path, hash)? {
             return Ok(Verdict::Present(slot.path));
         }
+        let tidied = self.capsules.tidied(self.view, &self.keys, context, wanted, hash)?;
         for receipt in self.content_receipts(wanted, hash)? {
             if self.is_awaited(&receipt)? {
                 break;
             }
-            let earlier = receipt.path;
             // What arrived in somebody else's private subfolder is none of the caller's business.
-            if may(context, "get", &earlier) || !may(context, "get", wanted) {
-                let is_present = self.holds(&earlier, hash)?;
-                return Ok(if is_present { Verdict::Present(earlier) } else { Verdict::Removed });
+            if !may(context, "get", &receipt.path) && may(context, "get", wanted) {
+                continue;
+            }
+            if self.holds(&receipt.path, hash)? {
+                return Ok(Verdict::Present(receipt.path));
+            }
+            // A person's first upload of a photo is not dropped because somebody else has removed theirs.
+            if receipt.may_be_from(person) || tidied.is_some() {
+                return Ok(Verdict::Removed);
             }
         }
         // A private camera folder is a backup, which takes every photo.
-        if !self.is_private(wanted)? {
-            let tidied = self.capsules.tidied(self.view, &self.keys, context, wanted, hash)?;
-            if tidied.is_some_and(|it| it.step == Tidying::Hidden) {
-                return Ok(Verdict::Removed);
-            }
+        if !self.is_private(wanted)? && tidied.is_some_and(|it| it.step == Tidying::Hidden) {
+            return Ok(Verdict::Removed);
         }
         Ok(Verdict::Store(slot))
     }

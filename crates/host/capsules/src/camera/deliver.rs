@@ -1,4 +1,4 @@
-//! Commits an upload. Every route calls this, so that none bypasses a camera folder.
+//! Commits the upload of a person or a phone, on any route, so that none bypasses a camera folder.
 
 use super::{
     LeftOut, SyncClient,
@@ -10,12 +10,12 @@ use crate::{
     Capsules, Change, Concluded, Found,
     access::{may, need},
     attached,
-    put::Target,
     record::Record,
+    target::Target,
     trash::tidied,
 };
 use althing_operations::Context;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::Freshness;
 use futures::{FutureExt, future::BoxFuture};
 use schemars::JsonSchema;
@@ -205,7 +205,7 @@ impl Capsules {
             if !memory.may_know(&context, &path)? {
                 return Ok(None);
             }
-            let verdict = memory.judge(&context, &path, &hash)?;
+            let verdict = memory.judge(&context, Some(context.caller.key), &path, &hash)?;
             let kept = memory.kept_copy(&path, &hash, &verdict)?;
             let is_lost = kept.is_some_and(|file| memory.capsules.is_lost(&file));
             Ok(verdict.left_out().filter(|_| !is_lost))
@@ -229,6 +229,15 @@ impl Arrival {
         Ok(Self { context, delivery, target, record, sent_bytes })
     }
 
+    fn person(&self) -> Option<PublicKey> {
+        match &self.delivery.sender {
+            Sender::Person | Sender::Drive => Some(self.context.caller.key),
+            Sender::SyncClient { device, .. } => {
+                SyncClient::new(&self.context, device.as_deref()).person()
+            }
+        }
+    }
+
     fn plan(&self, memory: &Memory<'_>, lost: Option<&Found>) -> Result<Plan> {
         let wanted = self.target.path.as_str();
         let mut verdict = match self.delivery.sender {
@@ -248,7 +257,7 @@ impl Arrival {
             )));
         }
         let kept = memory.kept_copy(wanted, self.record.sent_hash(), &verdict)?;
-        let mut receipts = memory.content_receipt(wanted, &self.record, &verdict)?;
+        let mut receipts = memory.content_receipt(self.person(), wanted, &self.record, &verdict)?;
         if let Sender::SyncClient { device, spelled } = &self.delivery.sender {
             let client = SyncClient::new(&self.context, device.as_deref());
             let receipt = NameReceipt { size: self.sent_bytes, ..NameReceipt::of(&self.record) };
@@ -274,7 +283,7 @@ impl Arrival {
         if self.delivery.again || is_plain || self.record.size() == 0 {
             return memory.slot(&self.target.path, hash).map(Verdict::Store);
         }
-        memory.judge(&self.context, &self.target.path, hash)
+        memory.judge(&self.context, self.person(), &self.target.path, hash)
     }
 
     fn judge_for_person(&self, memory: &Memory<'_>) -> Result<Verdict> {
@@ -352,7 +361,10 @@ impl Arrival {
                 )));
             }
             upload.txn.writes.remove(wanted.path.as_str());
-            upload = upload.put(&slot.path, self.record.seal(&beside.keys, &slot.path)?);
+            // It is no next version of the file that it goes beside.
+            let mut record = self.record.clone();
+            record.details.identity = None;
+            upload = upload.put(&slot.path, record.seal(&beside.keys, &slot.path)?);
         }
         // A condition needs a grant to read.
         let revision = may(&self.context, "get", &slot.path).then_some(slot.revision);

@@ -3,11 +3,11 @@
 use super::naming::ROOT;
 use crate::{
     Capsules, Change,
-    keys::Keys,
     path::{self, composed},
     sealed,
 };
 use althing_context::records::Record;
+use althing_keys::Keys;
 use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};

@@ -102,7 +102,7 @@ impl Capsules {
         self: &Arc<Self>,
         edit: impl FnOnce(&Memory<'_>, &mut Vec<Camera>) -> Result<T> + Clone + Send + 'static,
     ) -> Result<T> {
-        self.provide_keys().await?;
+        self.keyring.provide_keys().await?;
         let mut retries = Retries::default();
         loop {
             let edit = edit.clone();

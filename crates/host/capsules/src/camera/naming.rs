@@ -1,6 +1,7 @@
 //! The keys of camera records. Names may be private, so they are hashed.
 
-use crate::{keys::Keys, path::composed};
+use crate::path::composed;
+use althing_keys::Keys;
 
 /// The prefix of all keys.
 pub(super) const ROOT: &str = "/.althing/nodes/camera/";

@@ -263,7 +263,7 @@ impl Memory<'_> {
             let receipts = self
                 .forget_name(client, from)?
                 .and(self.claim_directory(client, to)?)
-                .and(self.content_receipt(to, &file.record, &verdict)?)
+                .and(self.content_receipt(client.person(), to, &file.record, &verdict)?)
                 .and(self.name_receipt(client, Name::new(to, Some(receipt)), &verdict)?);
             return Ok(Renaming { verdict: Some(verdict), receipts });
         }
@@ -284,7 +284,7 @@ impl Memory<'_> {
         hash: &str,
     ) -> Result<Option<Verdict>> {
         let verdict = if !is_memorable(&file.path, &file.record) {
-            self.judge(client, to, hash)?
+            self.judge(client, client.person(), to, hash)?
         } else if is_transient(to) {
             // Android deletes a photo by renaming it to `.trashed-…`, and litter has no protection.
             return Ok(None);

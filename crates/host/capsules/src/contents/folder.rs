@@ -3,7 +3,8 @@
 //! The file `entry` in a directory holds the index of the last entry that opened the capsule. The directory's mtime is
 //! the time of the last use.
 
-use crate::store::{Part, failed, read_file, write_whole};
+use althing_chunks::{Part, read_file};
+use althing_context::durable::{failed, write_whole};
 use althing_protocol::{Hash, Result, if_exists};
 use parking_lot::Mutex;
 use std::{

@@ -18,8 +18,10 @@ mod write;
 
 pub use sources::Outside;
 
-use crate::{Capsules, Options, keys::Known, store::Disk};
+use crate::{Capsules, Options};
+use althing_chunks::Disk;
 use althing_context::Runs;
+use althing_keys::Known;
 use althing_machine::capsules::{Capsule, NewCapsule, Reader, Writer};
 use althing_peers::Pipe;
 use althing_protocol::{Error, Result, SecretKey};

@@ -1,7 +1,8 @@
 //! Ensures on the leader that a quorum of voters can read a capsule before any log entry references it.
 
 use super::{Supplier, serve::Request, stock::Order};
-use crate::{Capsules, record::Record, tasks::turn, wire::of_member};
+use crate::{Capsules, record::Record};
+use althing_chunks::{tasks::turn, wire::of_member};
 use althing_machine::capsules::Capsule;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::blocking;

@@ -1,7 +1,8 @@
 //! Reads capsule contents for a contract. Unbuffered, since the state machine caches the current chunk.
 
 use super::{Supplier, quorum::unsealed, sources::ChunkRequest};
-use crate::{chunk::Link, record::Record, store::within};
+use crate::record::Record;
+use althing_chunks::{chunk::Link, within};
 use althing_machine::capsules::{Capsule, Piece, Reader};
 use althing_protocol::{Error, Result};
 use althing_realm::Patience;

@@ -1,7 +1,7 @@
 //! Serves chunks and keys to other members and to observers.
 
 use super::{Supplier, sources::ChunkRequest, stock::Order};
-use crate::wire::Line;
+use althing_chunks::wire::Line;
 use althing_peers::Pipe;
 use althing_protocol::{Hash, PublicKey, Result};
 use althing_realm::blocking_with;

@@ -1,12 +1,13 @@
 //! Finds chunks and keys: on this node first, then on the others. Each function makes one attempt.
 
 use super::{Supplier, serve::Request};
-use crate::{
+use althing_chunks::{
+    Part,
     chunk::{self, Link},
-    keys::Keys,
-    store::{Part, lost},
+    lost,
     wire::of_member,
 };
+use althing_keys::Keys;
 use althing_protocol::{Error, Hash, Kind, PublicKey, Result};
 use althing_realm::{Freshness, blocking, blocking_with};
 use bytes::Bytes;

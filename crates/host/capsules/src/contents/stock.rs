@@ -1,7 +1,8 @@
 //! Prefetches capsules to local disk and verifies every chunk before a log entry references them.
 
 use super::{Supplier, sources::ChunkRequest};
-use crate::{Capsules, chunk::Link, tasks::Task};
+use crate::Capsules;
+use althing_chunks::{chunk::Link, tasks::Task};
 use althing_machine::capsules::Capsule;
 use althing_protocol::{Error, Hash, Result, capsules::split};
 use althing_realm::blocking_with;

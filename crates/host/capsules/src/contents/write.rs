@@ -1,12 +1,12 @@
 //! Writes capsules for contracts. Records are replicated state, so semantics 2 fixes every byte of the output.
 
 use super::Supplier;
-use crate::{
+use crate::record::{Details, Record};
+use althing_chunks::{
+    Part,
     chunk::{Link, Packing},
-    keys::Keys,
-    record::{Details, Record},
-    store::Part,
 };
+use althing_keys::Keys;
 use althing_machine::capsules::{NewCapsule, Writer};
 use althing_protocol::{Hash, Result};
 use althing_realm::Patience;
@@ -118,7 +118,8 @@ impl Packer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{chunk::unpack, keys::Secret};
+    use althing_chunks::chunk::unpack;
+    use althing_keys::Secret;
 
     const PATH: &str = "/.althing/written/1";
 

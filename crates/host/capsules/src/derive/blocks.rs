@@ -3,7 +3,7 @@
 //! Lengths are big-endian `u32` and count plaintext. Each part is bound to its cache key and position, so a torn,
 //! reordered or renamed file fails to decrypt. All functions block.
 
-use crate::keys::{Keys, LABEL_BYTES, TAG_BYTES};
+use althing_keys::{Keys, LABEL_BYTES, TAG_BYTES};
 use althing_protocol::Hash;
 use bytes::Bytes;
 use ring::aead::AES_256_GCM;
@@ -104,7 +104,7 @@ impl BlockFile {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::Secret;
+    use althing_keys::Secret;
 
     const PIECES: [&[u8]; 2] = [b"first", b"second"];
 

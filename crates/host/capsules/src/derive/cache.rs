@@ -4,7 +4,9 @@
 //! restarts.
 
 use super::blocks::{Block, BlockFile};
-use crate::{Body, Found, keys::Keys, store::Disk};
+use crate::{Body, Found};
+use althing_chunks::Disk;
+use althing_keys::Keys;
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::blocking;
 use bytes::Bytes;

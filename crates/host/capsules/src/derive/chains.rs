@@ -1,14 +1,13 @@
 //! Compiles transform chains and limits their concurrency.
 
-use crate::{
-    Body, Options, Rule, WHOLE,
+use crate::{Body, Options, Rule, WHOLE, records::Records};
+use althing_chunks::{
+    Store,
     chunk::Link,
-    json,
-    keys::Keys,
-    records::Records,
-    store::Store,
     tasks::{in_time, turn},
 };
+use althing_context::json;
+use althing_keys::Keys;
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, blocking};
 use althing_transforms::{Chain, Transform, Transforms, Trigger, limits::IMAGE_BYTES_MAX};

@@ -3,7 +3,8 @@
 //! Facts are keyed by capsule UUID rather than path, so they survive copying, moving and trashing, and nodes need no
 //! grant in private folders. This module does not check grants.
 
-use crate::{Body, Capsules, Change, Found, keys::Keys, path, records::Records};
+use crate::{Body, Capsules, Change, Found, path, records::Records};
+use althing_keys::Keys;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, blocking_with, kv};
 use std::{
@@ -14,10 +15,16 @@ use uuid::Uuid;
 use zeroize::Zeroizing;
 
 /// Key prefix for extracted metadata, followed by `UUID/NAME`.
-const FACTS: &str = "/.althing/nodes/facts/";
+pub(crate) const FACTS: &str = "/.althing/nodes/facts/";
 
 pub(crate) fn fact_key(id: Uuid, name: &str) -> String {
     format!("{FACTS}{id}/{name}")
+}
+
+/// Reverses [`fact_key`].
+pub(crate) fn split_fact_key(key: &str) -> Option<(Uuid, &str)> {
+    let (id, name) = key.strip_prefix(FACTS)?.split_once('/')?;
+    Some((Uuid::try_parse(id).ok()?, name))
 }
 
 /// The facts of one version of a file, which may be in the trash.
@@ -101,31 +108,19 @@ impl Capsules {
 
 /// Deletes metadata extracted from destroyed capsules.
 pub(super) async fn prune_facts(records: &Arc<Records>) -> Result<()> {
-    records.prune_keys(FACTS, |rest| rest.split('/').next()).await
-}
-
-impl Records {
-    /// Deletes the keys below `prefix` that belong to destroyed capsules. `id_in` finds the UUID in the rest of a key.
-    pub(crate) async fn prune_keys(
-        self: &Arc<Self>,
-        prefix: &'static str,
-        id_in: fn(&str) -> Option<&str>,
-    ) -> Result<()> {
-        // The catalog must be no older than the view, or a new capsule would count as destroyed.
-        let view = self.realm.view(Freshness::Local).await?;
-        self.catch_up(Freshness::Local).await?;
-        let unused = blocking_with(self, move |records| {
-            let mut unused = Vec::new();
-            kv::each(&view, prefix, None, |key, _| {
-                let key = String::from_utf8_lossy(&key);
-                let id = id_in(&key[prefix.len()..]).and_then(|id| Uuid::try_parse(id).ok());
-                if id.is_some_and(|id| !records.index().knows(id)) {
-                    unused.push(key.into_owned());
-                }
-                Ok(ControlFlow::Continue(()))
-            })?;
-            Ok(unused)
-        });
-        self.delete(unused.await?).await
-    }
+    // The catalog must be no older than the view, or a new capsule would count as destroyed.
+    let view = records.realm.view(Freshness::Local).await?;
+    records.catch_up(Freshness::Local).await?;
+    let unused = blocking_with(records, move |records| {
+        let mut unused = Vec::new();
+        kv::each(&view, FACTS, None, |key, _| {
+            let key = String::from_utf8_lossy(&key);
+            if split_fact_key(&key).is_some_and(|(id, _)| !records.index().knows(id)) {
+                unused.push(key.into_owned());
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(unused)
+    });
+    records.delete(unused.await?).await
 }

@@ -2,11 +2,12 @@
 
 use super::Results;
 use crate::{
-    Change, Found, WHOLE, json,
-    keys::Keys,
+    Change, Found, WHOLE,
     path::RESULTS,
     records::{Path, Records},
 };
+use althing_context::json;
+use althing_keys::Keys;
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::{Freshness, View, kv};
 use data_encoding::HEXLOWER;

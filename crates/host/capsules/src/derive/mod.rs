@@ -21,18 +21,14 @@ mod written;
 pub use cache::CacheRoom;
 pub(crate) use chains::Chains;
 pub use facts::FileFacts;
-pub(crate) use facts::fact_key;
+pub(crate) use facts::{FACTS, fact_key, split_fact_key};
 pub use measure::Measure;
 pub(crate) use measure::Measured;
 pub(crate) use written::Written;
 
-use crate::{
-    Body, Found, WHOLE,
-    get::started,
-    maintenance::LayoutOverride,
-    moves::prune_heirs,
-    records::Records,
-    store::Store,
+use crate::{Body, Found, WHOLE, get::started, maintenance::LayoutOverride, records::Records};
+use althing_chunks::{
+    Store,
     tasks::turn,
     wire::{Line, Request},
 };
@@ -97,7 +93,7 @@ impl Results {
         if self.records.realm.leads() {
             measure::prune_measures(&self.records).await?;
             facts::prune_facts(&self.records).await?;
-            prune_heirs(&self.records).await?;
+            self.records.prune_ties().await?;
         }
         Ok(())
     }

@@ -4,7 +4,8 @@
 //! after a move.
 
 use super::CacheRoom;
-use crate::{Body, Capsules, Found, WHOLE, json};
+use crate::{Body, Capsules, Found, WHOLE};
+use althing_context::json;
 use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, blocking_with};
 use bytes::Bytes;

@@ -1,9 +1,7 @@
 //! Estimates the remaining storage capacity under the default placement.
 
-use crate::{
-    limits::{COPIES_MAX, COPIES_MIN},
-    placement::usable,
-};
+use crate::{limits::COPIES_MIN, placement::usable};
+use althing_chunks::limits::COPIES_MAX;
 use std::collections::BTreeMap;
 
 /// Space is low when less than `stored / LOW_DIVISOR` is free, which is a fifth of the total.

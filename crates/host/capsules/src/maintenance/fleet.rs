@@ -1,15 +1,9 @@
 //! Member availability for repair. The leader records which members are offline, so that all nodes agree.
 
 use super::{census::Shape, space};
-use crate::{
-    Change, KEEPS, LABEL, Labels, Layout, json,
-    limits::COPIES_MAX,
-    placement::NodeFacts,
-    records::Records,
-    store::{Placement, Store},
-    wire::Question,
-};
-use althing_context::Retries;
+use crate::{Change, KEEPS, LABEL, Labels, Layout, placement::NodeFacts, records::Records};
+use althing_chunks::{Placement, Store, limits::COPIES_MAX, wire::Question};
+use althing_context::{Retries, json};
 use althing_protocol::{Error, Kind, Result, v1};
 use althing_realm::{Freshness, View, kv, now_us};
 use futures::{FutureExt, future};

@@ -1,10 +1,10 @@
 //! Checks a stopped node's capsules against the files on its disk. Does not need the realm keys.
 
 use super::known::each_record;
-use crate::{
+use crate::trash::Position;
+use althing_chunks::{
+    Disk, Part,
     chunk::{self, Link},
-    store::{Disk, Part},
-    trash::Position,
 };
 use althing_protocol::Result;
 use althing_realm::View;

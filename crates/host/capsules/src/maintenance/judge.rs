@@ -6,7 +6,8 @@ use super::{
     fleet::spare,
     repair_backlog::{RepairBacklog, Sample},
 };
-use crate::{Layout, limits::PATHS_SHOWN_MAX, records::Index, wire::Question};
+use crate::{Layout, limits::PATHS_SHOWN_MAX, records::Index};
+use althing_chunks::wire::Question;
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
 use futures::FutureExt;

@@ -2,15 +2,14 @@
 
 use super::{LayoutOverride, Name, Place, row};
 use crate::{
-    Change, Layout,
-    chunk::Link,
-    halted, json,
-    keys::Keys,
+    Change, Layout, halted,
     record::Record,
     records::{Path, Records},
-    store::Part,
     trash,
 };
+use althing_chunks::{Part, chunk::Link};
+use althing_context::json;
+use althing_keys::Keys;
 use althing_machine::capsules as holds;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};

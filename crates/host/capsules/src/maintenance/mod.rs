@@ -56,15 +56,10 @@ pub(crate) use row::LayoutOverride;
 pub use saved::incomplete;
 
 use crate::{
-    Capsules, Options,
-    derive::Results,
-    placement::Decisions,
-    records::Records,
-    store::{Store, write_whole},
-    tasks::Tasks,
-    trash::Trash,
+    Capsules, Options, derive::Results, placement::Decisions, records::Records, trash::Trash,
 };
-use althing_context::{Runs, Wake};
+use althing_chunks::{Store, tasks::Tasks};
+use althing_context::{Runs, Wake, durable::write_whole};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking};
 use balance::Balancer;

@@ -1,6 +1,6 @@
 //! A work queue of capsules. After startup, every capsule is queued.
 
-use crate::packed::{Packed, PackedMap};
+use althing_chunks::packed::{Packed, PackedMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use uuid::Uuid;
 

@@ -1,6 +1,7 @@
 //! Counts the reads of each capsule, for placement programs. The counts are kept only in memory.
 
-use crate::{record::Record, store::Store, wire::Question};
+use crate::record::Record;
+use althing_chunks::{Store, wire::Question};
 use futures::FutureExt;
 use parking_lot::Mutex;
 use std::{collections::HashMap, mem, time::Duration};

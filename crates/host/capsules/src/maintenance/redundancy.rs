@@ -1,7 +1,8 @@
 //! Estimates the effect of losing some members. Capsules are grouped by layout, so a million cost no more than ten.
 
 use super::{Capacity, Fleet, census::Shape, fleet::spare};
-use crate::{Capsules, Layout, limits::COPIES_MAX, store::Placement};
+use crate::{Capsules, Layout};
+use althing_chunks::{Placement, limits::COPIES_MAX};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
 use serde::{Deserialize, Serialize};

@@ -3,11 +3,12 @@
 use super::{Fleet, LayoutOverride, space};
 use crate::{
     Layout,
-    limits::{COPIES_MAX, COPIES_MIN},
+    limits::COPIES_MIN,
     placement::{Rank, usable},
     record::Record,
     records::Records,
 };
+use althing_chunks::limits::COPIES_MAX;
 use althing_protocol::{Result, v1};
 use althing_realm::View;
 use std::{cmp::Reverse, collections::BTreeMap};

@@ -3,11 +3,12 @@
 //! Overrides are keyed by UUID, so a capsule keeps its layout when it is copied, renamed or held.
 
 use crate::{
-    Layout, json,
-    keys::{Keyring, Keys},
+    Layout,
     placement::{Draw, Placed},
     record::Record,
 };
+use althing_context::json;
+use althing_keys::{Keyring, Keys};
 use althing_protocol::Result;
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};

@@ -1,11 +1,11 @@
 //! Finds the capsules referenced by saved snapshots. Does not need the realm keys.
 
-use crate::{
-    Options,
+use crate::{Options, record::Record};
+use althing_chunks::{
+    LocalChunks, Part,
     chunk::{self, Link},
-    record::Record,
-    store::{LocalChunks, Part, failed},
 };
+use althing_context::durable::failed;
 use althing_protocol::{Error, Result, if_exists};
 use althing_realm::{Realm, blocking};
 use std::{
@@ -50,7 +50,8 @@ pub(super) fn links(dirs: &[PathBuf]) -> Result<HashSet<Link>> {
 /// # Errors
 /// When the snapshot or the store cannot be read.
 pub async fn incomplete(options: &Options, snapshot: &Path, member: u64) -> Result<Vec<String>> {
-    let local_chunks = LocalChunks::open(options, &Realm::of_snapshot(snapshot)?, member)?;
+    let local_chunks =
+        LocalChunks::open(&options.for_chunks(), &Realm::of_snapshot(snapshot)?, member)?;
     let snapshot = snapshot.to_owned();
     let mut paths = Vec::new();
     for (path, links) in blocking(move || records(&snapshot)).await? {

@@ -1,11 +1,7 @@
 //! Monitors this node's disk: reports the free space as a label, and detects a replaced disk.
 
-use crate::{
-    Options,
-    limits::COPIES_MAX,
-    records::Records,
-    store::{Disk, Placement, Store},
-};
+use crate::{Options, records::Records};
+use althing_chunks::{Disk, Placement, Store, limits::COPIES_MAX};
 use althing_protocol::{Result, limits::LABELS_MAX, v1};
 use althing_realm::blocking;
 use parking_lot::Mutex;

@@ -9,12 +9,10 @@ use super::{
     doubt,
     known::each_record,
 };
-use crate::{
-    Layout,
+use crate::{Layout, record::Record, records::Records};
+use althing_chunks::{
+    ANSWER_WAIT, Part, Store,
     chunk::Link,
-    record::Record,
-    records::Records,
-    store::{ANSWER_WAIT, Part, Store},
     wire::{Line, Question},
 };
 use althing_protocol::{Error, Hash, Result};

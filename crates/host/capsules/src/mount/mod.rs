@@ -9,7 +9,8 @@ mod listing;
 
 pub(crate) use listing::Mounted;
 
-use crate::{Found, Rule, halted, json, record::Record, records::Records};
+use crate::{Found, Rule, halted, record::Record, records::Records};
+use althing_context::json;
 use althing_machine::capsules::{self as machine, Mount};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::View;

@@ -1,9 +1,10 @@
 //! Compares who can read a file before and after a move.
 
-use super::route::{Route, Transfer};
+use super::route::Route;
 use crate::{
     Rule,
     access::{GET_RAW, need},
+    copy::Transfer,
     hidden_folder, mount,
     share::may_be_link,
 };

@@ -1,13 +1,10 @@
 //! Predicts what a move would replace and expose.
 
-use super::{
-    Audiences, Route,
-    audience::Exposure,
-    route::{Page, Transfer},
-};
+use super::{Audiences, Route, audience::Exposure, route::Page};
 use crate::{
     Capsules, Rule, Selection,
     access::may,
+    copy::Transfer,
     inherit::Heir,
     limits::{PAGE_ITEMS_MAX, PATHS_SHOWN_MAX},
     path,
@@ -73,7 +70,7 @@ impl Capsules {
         let mut transfers = Vec::new();
         for route in routes {
             let route = self.resolve_route(context, route, None).await?;
-            transfers.extend(self.transfers(context, &route, None, 1).await?.transfers);
+            transfers.extend(self.moves(context, &route, None, 1).await?.transfers);
         }
         Ok(self.survey(context, transfers.into(), Survey::default()).await?.check)
     }
@@ -101,7 +98,7 @@ impl Capsules {
         let mut after = None;
         loop {
             let Page { transfers, next } =
-                self.transfers(context, route, after, PAGE_ITEMS_MAX).await?;
+                self.moves(context, route, after, PAGE_ITEMS_MAX).await?;
             check_no_twins(&transfers, &mut names)?;
             survey = self.survey(context, transfers.into(), survey).await?;
             after = next;

@@ -6,11 +6,11 @@ use crate::{
     Capsules, Change, Found,
     access::{SEAL, may},
     derive::fact_key,
-    json,
-    keys::Keys,
     path,
     records::Records,
 };
+use althing_context::json;
+use althing_keys::Keys;
 use althing_operations::Context;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv};

@@ -1,12 +1,19 @@
 //! The search for a photo's companions. It ignores the caller's rights: a preview gives a photo away, whoever hid it.
 
 use super::{Kinship, Route, Tie};
-use crate::{Capsules, Change, FileFacts, Selection, attached, limits::PAGE_ITEMS_MAX, mount};
+use crate::{
+    Capsules, FileFacts, Selection, attached, halted,
+    limits::PAGE_ITEMS_MAX,
+    mount::{self, Mounted},
+};
 use althing_operations::Context;
-use althing_protocol::{Kind, Result};
-use althing_realm::Freshness;
+use althing_protocol::Result;
+use althing_realm::{Freshness, View};
 use futures::future::BoxFuture;
-use std::sync::{Arc, OnceLock, Weak};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, OnceLock, Weak},
+};
 
 /// Knows which files would give a hidden photo away.
 pub trait CompanionFinder: Send + Sync {
@@ -26,14 +33,10 @@ pub trait CompanionFinder: Send + Sync {
     ) -> BoxFuture<'a, Result<Vec<Route>>>;
 
     /// Like [`Self::routes`], but only for the previews and sidecars that belong to no other file. Reads no content.
-    fn own_routes<'a>(
-        &'a self,
-        context: &'a Context,
-        photo: &'a Route,
-    ) -> BoxFuture<'a, Result<Vec<Route>>>;
+    fn own_routes<'a>(&'a self, photo: &'a Route) -> BoxFuture<'a, Result<Vec<Route>>>;
 
-    /// Returns the ties that a new name for the photo at `path` would cut. Reads no content.
-    fn ties<'a>(&'a self, context: &'a Context, path: &'a str) -> BoxFuture<'a, Result<Vec<Tie>>>;
+    /// Returns the ties that a new name for the photo at `path` would cut. Reads no content. Blocks.
+    fn ties(&self, view: &View, context: &Context, path: &str) -> Result<Vec<Tie>>;
 
     /// Whether `namesake` is or may be the raw twin or the video of `photo`. Reads no content. Blocks.
     fn kinship(&self, photo: FileFacts, namesake: FileFacts) -> Option<Kinship>;
@@ -53,9 +56,6 @@ pub trait CompanionFinder: Send + Sync {
     /// If `path` is named like a companion, returns the path of its photo, which ends after the last dot if the name
     /// leaves the extension open.
     fn photo_of(&self, path: &str) -> Option<String>;
-
-    /// Returns the change that lets a moved companion keep its entry's UUID.
-    fn keep_id(&self, companion: Route) -> BoxFuture<'_, Result<Change>>;
 }
 
 /// Holds the finder once the media feature has started.
@@ -78,31 +78,47 @@ impl Capsules {
         self.trash.finder.get()
     }
 
-    /// Returns the first 1,000 file paths that start with `prefix`. The caller may not be allowed to see them.
-    pub async fn paths_starting_with(
+    /// Runs `reader` on a blocking thread, once the catalog has caught up with the local state.
+    pub async fn search<T: Send + 'static>(
         self: &Arc<Self>,
-        context: &Context,
-        prefix: &str,
-    ) -> Result<Vec<String>> {
+        reader: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         self.records.catch_up(Freshness::Local).await?;
-        let start = prefix.to_owned();
-        let in_catalog = self.inspect(Freshness::Local, move |this, view| {
-            if mount::is_mounted(view, &start)? {
-                return Ok(None);
-            }
-            let index = this.records.index();
-            let paths = index.from(&start).take_while(|path| path.starts_with(&start));
+        self.inspect(Freshness::Local, reader).await
+    }
+
+    /// Returns the first 1,000 file paths that start with `prefix`, whoever may see them. For use in [`Self::search`].
+    pub fn paths_starting_with(&self, view: &View, prefix: &str) -> Result<Vec<String>> {
+        if !mount::is_mounted(view, prefix)? {
+            let index = self.records.index();
+            let paths = index.from(prefix).take_while(|path| path.starts_with(prefix));
             let files = paths.filter(|path| attached::split(path).is_none());
-            Ok(Some(Vec::from_iter(files.take(PAGE_ITEMS_MAX).map(|path| path.to_string()))))
-        });
-        if let Some(paths) = in_catalog.await? {
-            return Ok(paths);
+            return Ok(files.take(PAGE_ITEMS_MAX).map(|path| path.to_string()).collect());
         }
         let selection =
             Selection { prefix: prefix.into(), limit: PAGE_ITEMS_MAX, ..Selection::default() };
-        match self.list(context, selection).await {
-            Err(error) if error.kind == Kind::Denied => Ok(Vec::new()),
-            listing => Ok(listing?.capsules.iter().map(|file| file.path.clone()).collect()),
+        let mut mounted = Mounted::new(&self.records, view, &selection)?;
+        let mut paths = Vec::new();
+        while paths.len() < PAGE_ITEMS_MAX
+            && !mounted.is_late()
+            && let Some((_, item)) = mounted.next_before(None)?
+        {
+            paths.push(item.path);
         }
+        Ok(paths)
+    }
+
+    /// Returns those of the `paths` that hold a file. For use in [`Self::search`].
+    pub fn existing(&self, view: &View, paths: Vec<String>) -> Result<BTreeSet<String>> {
+        let mounts = althing_machine::capsules::mounts(view).map_err(halted)?;
+        let mut existing = BTreeSet::new();
+        for path in paths {
+            let is_listed = self.records.index().has(&path);
+            let may_be_mounted = mounts.iter().any(|mount| path.starts_with(&mount.path));
+            if (is_listed || may_be_mounted) && self.find(view, &path)?.is_some() {
+                existing.insert(path);
+            }
+        }
+        Ok(existing)
     }
 }

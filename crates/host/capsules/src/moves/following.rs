@@ -2,8 +2,7 @@
 //! name. One that cannot follow stays, and does not stop the move.
 
 use super::{
-    Accompanied, Audiences, CompanionFinder, FileMove, Route, Turn, copies::may_write,
-    step::fit_together,
+    Accompanied, Audiences, CompanionFinder, FileMove, Route, Turn, copies::may_write, fit_together,
 };
 use crate::{Change, FolderPath, access::may};
 use althing_media_kinds::MediaKind;
@@ -23,8 +22,17 @@ impl FileMove {
         }
     }
 
-    /// Like [`Self::with_companions`], but a photo that is not being hidden takes its own files along too.
-    pub(super) async fn with_followers(&self, change: Change) -> Result<Accompanied> {
+    /// Builds the whole move, which keeps the caller's turn. A photo takes its own files along, or all of its companions if
+    /// it is being hidden.
+    pub(super) async fn plan(self) -> Result<Accompanied> {
+        let Self { capsules, context, route, .. } = &self;
+        let change = capsules.rename(context, &route.from, &route.to).await?;
+        let mut all = self.with_followers(change).await?;
+        all.change.turns.extend(self.turn);
+        Ok(all)
+    }
+
+    async fn with_followers(&self, change: Change) -> Result<Accompanied> {
         let Self { capsules, route: photo, .. } = self;
         let mut all = self.with_companions(change).await?;
         let Some(finder) = capsules.finder() else { return Ok(all) };
@@ -42,7 +50,7 @@ impl FileMove {
             return Ok(Vec::new());
         }
         if !self.is_return {
-            return finder.own_routes(&self.context, photo).await;
+            return finder.own_routes(photo).await;
         }
         // A companion that lies elsewhere was hidden by another step, which this one does not undo.
         let beside = FolderPath::new(photo.from.rsplit_once('/').map_or("", |(folder, _)| folder));
@@ -75,7 +83,7 @@ impl FileMove {
                 continue;
             }
             let Some(file) = capsules.records.fetch(context.read, from).await? else { continue };
-            let Ok(moved) = self.move_companion(finder, &file, to, &all.change).await else {
+            let Ok(moved) = self.move_companion(&file, to, &all.change).await else {
                 continue;
             };
             if !fit_together(&all.change, &moved) {

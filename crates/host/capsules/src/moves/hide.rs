@@ -3,13 +3,14 @@
 //! What is hidden lies in a [hidden folder](crate::hidden_folder) under its whole old path, so that names rarely collide.
 
 use super::{
-    MoveInput, MoveStep, Route,
+    MoveInput, MoveStep,
     copies::may_write,
     hiding::{all_taken, numbered},
+    no_files,
     step::Purpose,
 };
 use crate::{
-    Capsules, Change, FilePath, FolderPath, HOMES, Selection,
+    Capsules, FilePath, FolderPath, HOMES, Selection,
     access::{may, need},
     hidden_folder::SEGMENT,
     path,
@@ -61,15 +62,14 @@ pub struct HideStep {
 }
 
 impl Capsules {
-    /// Runs the next step of hiding. `along` is as in [`Self::move_step`].
+    /// Runs the next step of hiding.
     ///
     /// # Errors
     /// `denied`; `conflict` if the caller has no private folder, or the file is hidden already; any error of a move.
-    pub async fn hide<F: Future<Output = Result<Change>>>(
+    pub async fn hide(
         self: &Arc<Self>,
         context: &Context,
         HideInput { path, folder, after, sign }: HideInput,
-        along: impl Fn(Route) -> F,
     ) -> Result<HideStep> {
         let from = path::rooted(&path);
         if from == "/" {
@@ -85,7 +85,7 @@ impl Capsules {
         let to =
             format!("{}{SEGMENT}{}", hiding_place(&own, &from, folder.as_deref())?, &from[1..]);
         let input = MoveInput { from, to, after, sign, ..MoveInput::default() };
-        self.move_beside_others(context, input, Purpose::Hide, along).await
+        self.move_beside_others(context, input, Purpose::Hide).await
     }
 
     /// Runs the next step of putting a hidden file or folder back, where the readers of that place see it again.
@@ -93,11 +93,10 @@ impl Capsules {
     /// # Errors
     /// `denied`; `invalid` unless the path is in a hidden folder of the caller; `conflict` if a single file's origin is
     /// unknown; any error of a move.
-    pub async fn unhide<F: Future<Output = Result<Change>>>(
+    pub async fn unhide(
         self: &Arc<Self>,
         context: &Context,
         UnhideInput { path, after, sign }: UnhideInput,
-        along: impl Fn(Route) -> F,
     ) -> Result<HideStep> {
         let from = path::rooted(&path);
         context.allow(&need("get", &from)).await?;
@@ -109,7 +108,7 @@ impl Capsules {
             )));
         }
         if !from.ends_with('/') {
-            return self.unhide_file(context, from, sign, along).await;
+            return self.unhide_file(context, from, sign).await;
         }
         // Each file has an origin of its own, so a step takes one.
         let is_first = after.is_none();
@@ -117,15 +116,13 @@ impl Capsules {
         let listing = self.list(context, selection).await?;
         let Some(file) = Vec::from(listing.capsules).pop() else {
             if is_first && listing.next.is_none() {
-                return Err(Error::not_found(format!(
-                    "{from}: does not exist, or has no files; `althing file list` shows the files and folders"
-                )));
+                return Err(no_files(&from));
             }
             let moved = MoveStep { next: listing.next, ..MoveStep::default() };
             return Ok(HideStep { moved, ..HideStep::default() });
         };
         let mut step = HideStep::default();
-        match self.unhide_file(context, file.path.clone(), sign, along).await {
+        match self.unhide_file(context, file.path.clone(), sign).await {
             Ok(done) => step = done,
             Err(error) => step.moved.skip(&file, error)?,
         }
@@ -134,15 +131,17 @@ impl Capsules {
     }
 
     /// `from` may be a folder's marker.
-    async fn unhide_file<F: Future<Output = Result<Change>>>(
+    async fn unhide_file(
         self: &Arc<Self>,
         context: &Context,
         from: String,
         sign: bool,
-        along: impl Fn(Route) -> F,
     ) -> Result<HideStep> {
-        let Some(to) = self.origin_of(&from).await? else {
-            self.open(context, &from, false).await?;
+        let file = match self.open(context, &from, false).await {
+            Ok(file) => file,
+            Err(error) => return self.if_taken_along(context, &from, error).await,
+        };
+        let Some(to) = file.identity().hidden_from else {
             // It may never have been shared, so any guess could show it to others.
             return Err(Error::conflict(format!(
                 "{from}: stays hidden, because its old folder is not known; move it to where you want it"
@@ -155,7 +154,7 @@ impl Capsules {
             return Ok(HideStep { to, moved });
         }
         let input = MoveInput { from, to, widen: true, sign, ..MoveInput::default() };
-        self.move_beside_others(context, input, Purpose::Unhide, along).await
+        self.move_beside_others(context, input, Purpose::Unhide).await
     }
 
     /// The private folders that the caller reads and writes, without their final slashes.
@@ -170,28 +169,32 @@ impl Capsules {
     }
 
     /// Moves without replacing anything.
-    async fn move_beside_others<F: Future<Output = Result<Change>>>(
+    async fn move_beside_others(
         self: &Arc<Self>,
         context: &Context,
         mut input: MoveInput,
         purpose: Purpose,
-        along: impl Fn(Route) -> F,
     ) -> Result<HideStep> {
         if !input.from.ends_with('/') {
             input.to = self.free_name(context, &input.to).await?;
         }
-        match self.move_for(purpose, context, &input, along).await {
+        match self.move_for(purpose, context, &input).await {
             Ok(moved) => Ok(HideStep { to: input.to, moved }),
-            // A selection may name a photo and its raw file, which goes along with the photo.
-            Err(error) if error.kind == Kind::NotFound => {
-                let Some(to) = self.hiding.taken_along.get(context, &input.from) else {
-                    return Err(error);
-                };
-                let done = self.begin_move(context, &input.from, &to).await?.done_at().await?;
-                done.map(|_| HideStep { to, moved: MoveStep::default() }).ok_or(error)
-            }
-            Err(error) => Err(error),
+            Err(error) => self.if_taken_along(context, &input.from, error).await,
         }
+    }
+
+    /// A selection may name a photo and its raw file, which goes along with the photo. Otherwise this returns `error`.
+    async fn if_taken_along(
+        self: &Arc<Self>,
+        context: &Context,
+        from: &str,
+        error: Error,
+    ) -> Result<HideStep> {
+        let to = self.hiding.taken_along.get(context, from);
+        let Some(to) = to.filter(|_| error.kind == Kind::NotFound) else { return Err(error) };
+        let done = self.begin_move(context, from, &to).await?.done_at().await?;
+        done.map(|_| HideStep { to, moved: MoveStep::default() }).ok_or(error)
     }
 
     async fn free_name(self: &Arc<Self>, context: &Context, wanted: &str) -> Result<String> {

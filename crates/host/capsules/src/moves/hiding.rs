@@ -4,7 +4,7 @@
 //! A client that moves a folder file by file will ask for those companions later. Such a request succeeds if the file
 //! is where the client wants it.
 
-use super::{CompanionFinder, Route, copies::may_write, hides, recent::RecentDestinations};
+use super::{Route, copies::may_write, hides, recent::RecentDestinations};
 use crate::{Capsules, Change, FilePath, Found, access::may, path};
 use althing_media_kinds::MediaKind;
 use althing_operations::{Context, text::shell_word};
@@ -56,11 +56,10 @@ pub struct FileMove {
 }
 
 /// A change that also moves a photo's companions.
-pub struct Accompanied {
-    /// The whole change.
-    pub change: Change,
+pub(super) struct Accompanied {
+    pub(super) change: Change,
     /// The companions, at their old paths.
-    pub companions: Vec<Found>,
+    pub(super) companions: Vec<Found>,
 }
 
 impl Capsules {
@@ -91,7 +90,7 @@ impl Capsules {
 
     /// Adds to `removal`, which takes the file from `path`, all that a deletion entails. Reads the local state, which must
     /// be as new as `removal`.
-    pub async fn as_deletion(
+    pub(crate) async fn as_deletion(
         self: &Arc<Self>,
         context: &Context,
         path: &str,
@@ -174,7 +173,8 @@ impl Capsules {
             if !privacy.shuts_out(&cache, to) || !self.gives_away(context, &cache, to)? {
                 continue;
             }
-            let files = self.paths_starting_with(context, &cache).await?;
+            let prefix = cache.clone();
+            let files = self.search(move |it, view| it.paths_starting_with(view, &prefix)).await?;
             if files.iter().any(|path| MediaKind::of_name(path).is_some()) {
                 return Err(Error::conflict(format!(
                     "{from} was not hidden, because the previews in {cache} may show it to others; first move \
@@ -205,7 +205,7 @@ impl FileMove {
     ///
     /// # Errors
     /// If a companion cannot follow, or it is unknown whether a file is one.
-    pub fn with_companions(&self, change: Change) -> BoxFuture<'_, Result<Accompanied>> {
+    pub(super) fn with_companions(&self, change: Change) -> BoxFuture<'_, Result<Accompanied>> {
         // Boxed, to keep this rare path out of the future of every move and delete.
         self.add_companions(change).boxed()
     }
@@ -240,8 +240,7 @@ impl FileMove {
             let to = capsules.resolve(context, &to).await?;
             self.check_can_follow(&from, &to).map_err(refuse)?;
             let Some(file) = capsules.records.fetch(context.read, &from).await? else { continue };
-            let moved =
-                self.move_companion(&*finder, &file, &to, &all.change).await.map_err(refuse)?;
+            let moved = self.move_companion(&file, &to, &all.change).await.map_err(refuse)?;
             all.change = all.change.and(moved);
             all.companions.push(file);
             if all.change.txn.writes.len().max(all.change.txn.expected.len()) > TXN_OPS_MAX {
@@ -276,7 +275,6 @@ impl FileMove {
     /// Never replaces a file: if another one is at `wanted`, the companion gets a numbered name.
     pub(super) async fn move_companion(
         &self,
-        finder: &dyn CompanionFinder,
         file: &Found,
         wanted: &str,
         planned: &Change,
@@ -298,9 +296,7 @@ impl FileMove {
                     if planned.txn.writes.contains_key(&to) || self.is_taken(&to).await? {
                         continue;
                     }
-                    let renamed = capsules.rename(context, &file.path, &to).await?;
-                    let route = Route { from: file.path.clone(), to: to.clone() };
-                    renamed.and(finder.keep_id(route).await?).expect(&to, Some(0))
+                    capsules.rename(context, &file.path, &to).await?.expect(&to, Some(0))
                 }
             };
             capsules.hiding.taken_along.insert(context, &file.path, &to);
@@ -335,5 +331,7 @@ pub(super) fn all_taken(wanted: &str) -> Error {
 }
 
 fn is_copy(copy: &Found, original: &Found) -> bool {
-    copy.record.details.ids().any(|id| id == original.record.details.id)
+    let descends = copy.identity().sources.iter().any(|source| source.file == original.file());
+    copy.record.details.id == original.record.details.id
+        || (descends && copy.record.is_made_from(&original.record))
 }

@@ -3,7 +3,8 @@
 //! Its preview or XMP file is refused: the uploader may have no access to the private folder, so the file cannot
 //! follow. The photo itself may come back, and deleting it then hides it again.
 
-use crate::{Capsules, Change, keys::Keys, path::composed, put::Target};
+use crate::{Capsules, Change, Found, path::composed, target::Target};
+use althing_keys::Keys;
 use althing_media_kinds::MediaKind;
 use althing_operations::Context;
 use althing_protocol::{Cause, Error, Result};
@@ -35,11 +36,7 @@ pub(crate) fn mark_hidden(keys: &Keys, from: &str, to: &str) -> Result<Change> {
 
 impl Capsules {
     /// Rejects `change` if it uploads a companion of a hidden photo.
-    pub(crate) async fn refuse_late_companion(
-        self: &Arc<Self>,
-        context: &Context,
-        change: &Change,
-    ) -> Result<()> {
+    pub(crate) async fn refuse_late_companion(self: &Arc<Self>, change: &Change) -> Result<()> {
         let Some(target) = change.target.as_deref().filter(|_| change.is_upload) else {
             return Ok(());
         };
@@ -47,7 +44,7 @@ impl Capsules {
             return Ok(());
         };
         // Boxed, to keep this rare path out of the future of every put.
-        if !self.would_reveal(context, target, &photo).boxed().await? {
+        if !self.would_reveal(target, &photo).boxed().await? {
             return Ok(());
         }
         let message = format!(
@@ -58,12 +55,7 @@ impl Capsules {
         Err(Error::conflict(message).because(Cause::PrivateFolder))
     }
 
-    async fn would_reveal(
-        self: &Arc<Self>,
-        context: &Context,
-        companion: &Target,
-        photo: &str,
-    ) -> Result<bool> {
+    async fn would_reveal(self: &Arc<Self>, companion: &Target, photo: &str) -> Result<bool> {
         if !self.has_private_folders()? {
             return Ok(false);
         }
@@ -72,9 +64,15 @@ impl Capsules {
         let Some(hidden_at) = self.hidden_at(&companion.keys, photo).await? else {
             return Ok(false);
         };
-        let present = self.paths_starting_with(context, photo).await?;
-        let is_reused = present.iter().any(|path| references(path).contains(&photo));
+        let photo = photo.to_owned();
+        let is_reused = self.search(move |this, view| this.has_photo(view, &photo)).await?;
         Ok(!is_reused && self.would_hide(&companion.path, &hidden_at)?)
+    }
+
+    /// Whether a photo exists that a companion refers to as `photo`. Goes by the catalog. Blocks.
+    pub(crate) fn has_photo(&self, view: &View, photo: &str) -> Result<bool> {
+        let present = self.paths_starting_with(view, photo)?;
+        Ok(present.iter().any(|path| references(path).contains(&photo)))
     }
 
     /// If the photo at `path` was hidden earlier and has been uploaded again, notes the hidden one as its private copy,
@@ -85,11 +83,20 @@ impl Capsules {
         path: &str,
     ) -> Result<Option<String>> {
         let Some(file) = self.records.fetch(Freshness::Local, path).await? else { return Ok(None) };
-        let Some(hidden_at) = self.hidden_at(&file.keys, path).await? else { return Ok(None) };
-        let Some(twin) = self.records.fetch(Freshness::Local, &hidden_at).await? else {
-            return Ok(None);
-        };
-        Ok(self.adopt_private_twin(context, &file, &twin).await?.then_some(hidden_at))
+        let (caller, upload) = (context.clone(), file.clone());
+        let twins = self.inspect(Freshness::Local, move |this, view| {
+            let Found { keys, path, record, .. } = &upload;
+            let by_content = this.tidied(view, keys, &caller, path, record.sent_hash())?;
+            let paths =
+                by_content.and_then(|it| it.path).into_iter().chain(hidden_at(view, keys, path)?);
+            paths.filter_map(|path| this.find(view, &path).transpose()).collect::<Result<Vec<_>>>()
+        });
+        for twin in twins.await? {
+            if self.adopt_private_twin(context, &file, &twin).await? {
+                return Ok(Some(twin.path));
+            }
+        }
+        Ok(None)
     }
 
     async fn hidden_at(self: &Arc<Self>, keys: &Arc<Keys>, photo: &str) -> Result<Option<String>> {

@@ -1,6 +1,6 @@
 //! Maps the files of a move to their new paths.
 
-use crate::{Capsules, FilePath, FolderPath, Found, Selection, access, path};
+use crate::{Capsules, FilePath, FolderPath, Selection, access, copy::Transfer, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
@@ -55,12 +55,6 @@ fn source_of(after: &str, from: &str) -> Result<String> {
     Ok(folder)
 }
 
-/// One file of a move.
-pub(super) struct Transfer {
-    pub(super) source: Found,
-    pub(super) to: FilePath,
-}
-
 /// Consecutive files of a move.
 pub(super) struct Page {
     pub(super) transfers: Vec<Transfer>,
@@ -99,7 +93,25 @@ impl Capsules {
         Ok(Route { from, to })
     }
 
-    /// The next files of a move. Other people's private folders are not listed, so they stay.
+    /// Like [`Self::transfers`], but fails unless the caller may move them all.
+    pub(super) async fn moves(
+        self: &Arc<Self>,
+        context: &Context,
+        route: &Route,
+        after: Option<String>,
+        limit: usize,
+    ) -> Result<Page> {
+        let page = self.transfers(context, route, after, limit).await?;
+        // The listing has brought this node up to date.
+        let context = Context { read: Freshness::Local, ..context.clone() };
+        for Transfer { source, to } in &page.transfers {
+            access::allow_preparing(&self.realm, &context, "delete", &source.path).await?;
+            access::allow_preparing(&self.realm, &context, "put", to).await?;
+        }
+        Ok(page)
+    }
+
+    /// The next files of a move or a copy. Other people's private folders are not listed, so they stay.
     pub(super) async fn transfers(
         self: &Arc<Self>,
         context: &Context,
@@ -117,19 +129,16 @@ impl Capsules {
         } else {
             vec![self.open(context, &route.from, false).await?]
         };
-        // The read above has brought this node up to date.
-        let context = Context { read: Freshness::Local, ..context.clone() };
-        for source in sources {
-            let Some(to) = route.destination(&source.path) else { continue };
-            let to = FilePath::parse(&self.resolve(&context, &to).await?)?;
+        let routed = sources.into_iter().filter_map(|it| Some((route.destination(&it.path)?, it)));
+        let (paths, sources): (Vec<_>, Vec<_>) = routed.unzip();
+        for (source, to) in sources.into_iter().zip(self.resolve_each(context, paths).await?) {
+            let to = FilePath::parse(&to)?;
             if route.would_move_again(&to) {
                 return Err(Error::invalid(format!(
                     "file {to}: lies among the sources, which would be replaced or moved twice; rename {} first",
                     route.from
                 )));
             }
-            access::allow_preparing(&self.realm, &context, "delete", &source.path).await?;
-            access::allow_preparing(&self.realm, &context, "put", &to).await?;
             page.transfers.push(Transfer { source, to });
         }
         Ok(page)

@@ -8,10 +8,11 @@ use crate::{
     Capsules, Change, FolderPath, Rule,
     access::may,
     inherit::{Heir, Modules, heirs},
-    json, mount,
+    mount,
     path::{self, RESERVED},
     trash::SnapshotSchedule,
 };
+use althing_context::json;
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};

@@ -8,7 +8,7 @@ use crate::{
     api,
     camera::{Delivered, Delivery},
     limits::PATHS_SHOWN_MAX,
-    moves::MoveStep,
+    moves::{CopyFolderInput, MoveStep, PlannedMove},
     path::rooted,
 };
 use althing_operations::{Context, Nothing, Operation, Paths, RequiredGrant};
@@ -74,6 +74,15 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
             with(capsules, copy),
         ).paths(&["from", "to"])
         .example(json!({"from": "/photos/a.jpg", "to": "/best/a.jpg"})),
+        Operation::local_action(
+            api::FOLDER_COPY,
+            "Copies a folder, one transaction a call. Also requires sys/list and sys/get.",
+            on_sys("put").at("to"),
+            // Each file needs its grants, and one that lacks them is reported.
+            |_: &CopyFolderInput| Ok(None::<RequiredGrant>),
+            with(capsules, copy_folder),
+        ).paths(Paths::of(&["from", "to"]).resumed_at("after"))
+        .example(json!({"from": "/photos/trip", "to": "/best/trip"})),
         Operation::local_action(
             api::CAPSULE_MOVE,
             "Copies a file and removes its old path, in one transaction.",
@@ -284,14 +293,21 @@ async fn copy(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Re
 }
 
 async fn rename(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Result<Concluded> {
-    let file = capsules.begin_move(&context, &input.from, &input.to).await?;
-    if let Some(index) = file.done_at().await? {
-        return Ok(Concluded { index: Some(index), unsigned: None });
+    match capsules.plan_move(&context, &input.from, &input.to).await? {
+        PlannedMove::Done(index) => Ok(Concluded { index: Some(index), unsigned: None }),
+        PlannedMove::Ready(change) => {
+            let change = change.expect(&rooted(&input.to), input.if_revision);
+            capsules.conclude(&context, change, input.sign).await
+        }
     }
-    let change = capsules.rename(&context, &input.from, &input.to).await?;
-    let change = change.expect(&rooted(&input.to), input.if_revision);
-    let change = file.with_companions(change).await?.change;
-    capsules.conclude(&context, change, input.sign).await
+}
+
+async fn copy_folder(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: CopyFolderInput,
+) -> Result<MoveStep> {
+    capsules.copy_folder(&context, input).await
 }
 
 /// The path to remove.

@@ -1,8 +1,9 @@
 //! Operations on the realm keys.
 
 use super::{of_owner, with};
-use crate::{Capsules, Concluded, access::write_need, api, keys::Secret, path::RESERVED};
+use crate::{Capsules, Concluded, access::write_need, api, path::RESERVED};
 use althing_context::Retries;
+use althing_keys::Secret;
 use althing_operations::{Context, Effect, Nothing, Operation};
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
@@ -72,7 +73,7 @@ async fn replace_keys(
         let Some(change) = capsules.inspect(Freshness::Linearizable, rotate).await? else {
             return Ok(None);
         };
-        match capsules.conclude(context, change, client_signs).await {
+        match capsules.conclude(context, change.into(), client_signs).await {
             Err(error) if error.kind == Kind::Conflict && retries.wait().await => {}
             concluded => return concluded.map(Some),
         }

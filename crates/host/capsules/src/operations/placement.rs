@@ -5,11 +5,11 @@ use crate::{
     CapsuleFacts, Capsules, Decision, Facts, Found, Labels, Layout, NodeFacts, Selection,
     access::{self, need},
     api,
-    layout::Form,
     maintenance::LayoutOverride,
     path::{has_policy, rooted},
     placement::{Decisions, Draw, Placed, Recorded},
 };
+use althing_chunks::layout::Form;
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Hash, Result};
 use althing_transforms::Placement;

@@ -6,12 +6,13 @@ use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded, FolderPath,
     access::{may, need, write_need},
-    api, json,
+    api,
     limits::SNAPSHOTS_MAX,
     mount,
     path::{self, RESERVED, rooted},
     trash::Snapshots,
 };
+use althing_context::json;
 use althing_operations::{Among, Context, Operation, Paths};
 use althing_protocol::{Error, Result, grant, is_prefix, limits::within};
 use althing_realm::{

@@ -5,8 +5,8 @@ use crate::{
     Capsules, Checked, Collected, Drained, Health, Report,
     access::{may, need},
     api, path,
-    wire::Question,
 };
+use althing_chunks::wire::Question;
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, Requirement};
 use althing_protocol::{Result, SYS};
 use althing_realm::Freshness;

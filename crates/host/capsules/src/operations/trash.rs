@@ -2,12 +2,12 @@
 
 use super::{of_owner, on_sys, with};
 use crate::{
-    Capsules, Concluded, Selection,
+    Capsules, Concluded, FolderPath, Selection,
     access::{need, write_need},
     api,
     limits::PATHS_SHOWN_MAX,
     path::{RESERVED, rooted},
-    trash::{Choice, Emptying, Filter},
+    trash::{Choice, Emptying, Filter, FolderDeletion, Version},
 };
 use althing_operations::{Context, Operation, Paths};
 use althing_protocol::{Error, Result};
@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
     collections::{BTreeSet, HashSet},
+    iter,
     sync::Arc,
 };
 
@@ -61,6 +62,9 @@ pub struct TrashListInput {
     pub exact: bool,
     /// List the files of this snapshot that have since been deleted or replaced.
     pub snapshot: Option<String>,
+    /// List a subfolder that was deleted as a whole in `folders`, instead of its versions.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_folder: bool,
     /// The `next` value of the previous page.
     pub after: Option<String>,
     /// The maximum number of versions to return, up to 1,000. Default: 100.
@@ -86,11 +90,27 @@ pub struct TrashedVersion {
     pub replaced: bool,
 }
 
+/// A folder that was deleted as a whole.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct TrashedFolder {
+    /// Its path, with a trailing slash.
+    pub path: String,
+    /// How many files it held.
+    pub files: u64,
+    /// Their total size.
+    pub bytes: u64,
+    /// When it was deleted, in microseconds since the Unix epoch.
+    pub deleted_us: u64,
+}
+
 /// Trashed versions, sorted by path, then newest first.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct TrashPage {
     /// The versions whose paths the caller may list.
     pub versions: Visible<TrashedVersion>,
+    /// Only with `by_folder`.
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    pub folders: Visible<TrashedFolder>,
     /// The `after` value for the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
@@ -106,12 +126,17 @@ async fn list(
     capsules.trash.catch_up(context.read).await?;
     let check = capsules.trash.read_check(&context, "list", &filter.path).await?;
     let page = capsules.inspect(Freshness::Local, move |this, view| {
-        let mut versions = Visible::default();
+        let mut page = TrashPage::default();
         let clock = this.realm.age_clock();
+        let deletions = match input.by_folder && input.snapshot.is_none() {
+            true => this.trash.deleted_folders(view, &FolderPath::new(&filter.path))?,
+            false => Vec::new(),
+        };
         let mut last_cursor = None;
         let mut listed = HashSet::new();
-        let all = this.trash.restorable(view, &filter, input.snapshot.as_deref(), &check)?;
-        for (clearance, version) in all {
+        let mut all =
+            this.trash.restorable(view, &filter, input.snapshot.as_deref(), &check)?.peekable();
+        while let Some((clearance, version)) = all.next() {
             let present = this.find(view, &version.path)?.map(|found| found.record.details.id);
             // A restored version may have been deleted again, and is then in the trash twice.
             if present == Some(version.id)
@@ -119,8 +144,17 @@ async fn list(
             {
                 continue;
             }
-            if versions.len() == limit {
-                return Ok(TrashPage { versions, next: last_cursor });
+            if page.versions.len() + page.folders.len() == limit {
+                return Ok(TrashPage { next: last_cursor, ..page });
+            }
+            if let Some(deletion) = deletions.iter().find(|it| version.path.starts_with(&it.folder))
+            {
+                let rest =
+                    iter::from_fn(|| all.next_if(|(_, it)| it.path.starts_with(&deletion.folder)));
+                let versions = iter::once(version).chain(rest.map(|(_, version)| version));
+                let versions = versions.inspect(|version| last_cursor = Some(version.cursor()));
+                page.folders.push(clearance, summarise(deletion, versions));
+                continue;
             }
             last_cursor = Some(version.cursor());
             let shown = TrashedVersion {
@@ -132,11 +166,27 @@ async fn list(
                 until_us: version.ends_us(&clock),
                 replaced: present.is_some() || kv::get(view, &version.path)?.is_some(),
             };
-            versions.push(clearance, shown);
+            page.versions.push(clearance, shown);
         }
-        Ok(TrashPage { versions, next: None })
+        Ok(page)
     });
     page.await
+}
+
+/// Counts what restoring the folder would give: the newest version of each path, if that went with the folder.
+fn summarise(deletion: &FolderDeletion, versions: impl Iterator<Item = Version>) -> TrashedFolder {
+    let mut folder = TrashedFolder { path: deletion.folder.clone(), ..TrashedFolder::default() };
+    let mut last_path = None;
+    for version in versions {
+        folder.deleted_us = folder.deleted_us.max(version.dropped_us);
+        let is_newest = last_path.as_ref() != Some(&version.path);
+        if is_newest && !deletion.follows(&version) {
+            folder.files += 1;
+            folder.bytes += version.size;
+        }
+        last_path = Some(version.path);
+    }
+    folder
 }
 
 /// The result of one batch of restores or permanent deletions.
@@ -280,6 +330,7 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
         includes_snapshots: input.snapshots,
         is_dry_run: input.dry_run,
     };
+    capsules.trash.require_migration(&request.filter.path).await?;
     capsules.trash.catch_up(Freshness::Linearizable).await?;
     let caller = context.clone();
     let plan = capsules.inspect(Freshness::Local, move |this, view| {

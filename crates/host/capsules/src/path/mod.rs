@@ -18,8 +18,6 @@ pub(crate) use althing_protocol::capsules::{POLICIES, has_policy, prefixes};
 /// Upload path for transform modules. No policy applies here, so they are stored unmodified.
 pub const IMAGES: &str = "/.althing/images";
 pub(crate) const PUBLISHERS: &str = "/.althing/publishers/";
-/// Each sealed secret is stored at this prefix followed by its name.
-pub const SECRETS: &str = "/.althing/secrets/";
 /// The files of each model are stored below this path.
 pub const MODELS: &str = "/.althing/models";
 /// Upload path for temporary input to a single operation. No record is created.
@@ -27,7 +25,6 @@ pub const SCRATCH: &str = "/.althing/scratch";
 /// Key prefix, followed by the id of a member removed during a cluster split. The empty marker exists until that side's
 /// writes have been salvaged.
 pub const UNSALVAGED: &str = "/.althing/nodes/unsalvaged/";
-pub(crate) const KEYS: &str = "/.althing/nodes/keys";
 pub(crate) const RESULTS: &str = "/.althing/nodes/results/";
 
 /// Adds a leading slash to `text` if it is missing.

@@ -1,7 +1,8 @@
 //! Placement for incoming puts. It is decided before the first chunk is stored, to avoid writing data twice.
 
 use super::{CapsuleFacts, Decisions, Draw, Placed};
-use crate::{Attributes, Body, chunk::Packing, limits::check_size, put::Target, tasks::turn};
+use crate::{Attributes, Body, target::Target};
+use althing_chunks::{chunk::Packing, limits::check_size, tasks::turn};
 use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
 use bytes::Bytes;

@@ -1,7 +1,8 @@
 //! The output of a placement program.
 
 use super::NodeFacts;
-use crate::{Stripe, chunk::Packing, layout::MEMBERS_MAX};
+use crate::Stripe;
+use althing_chunks::{chunk::Packing, layout::MEMBERS_MAX};
 use althing_transforms::{Compression, Encryption};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

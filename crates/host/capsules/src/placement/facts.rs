@@ -1,6 +1,7 @@
 //! The input of a placement program.
 
-use crate::{SIZE_LABEL, json, record::Record};
+use crate::{SIZE_LABEL, record::Record};
+use althing_context::json;
 use data_encoding::BASE64_NOPAD;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -23,7 +23,9 @@ pub use facts::{CapsuleFacts, Facts, Labels, NodeFacts};
 pub(crate) use lots::{Rank, usable};
 pub(crate) use members::Draw;
 
-use crate::{Layout, Rule, counters::Counters, json, limits::PUTS_MAX, records::Records};
+use crate::{Layout, Rule, records::Records};
+use althing_chunks::{counters::Counters, limits::PUTS_MAX};
+use althing_context::json;
 use althing_protocol::{Hash, Result};
 use althing_realm::View;
 use parking_lot::Mutex;

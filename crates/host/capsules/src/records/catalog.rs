@@ -7,15 +7,16 @@ use crate::{
     Rule,
     derive::Written,
     halted,
-    keys::Keys,
+    identity::{COPIES_SEARCHED_MAX, FileId, Identity},
     maintenance::{Census, Hint, LayoutOverride, Name, Place, each_held},
-    packed::{PackedMap, packed_fields},
     path,
     record::Record,
     spelling,
     trash::{Position, Snapshots, Version, Versions},
 };
+use althing_chunks::{packed::PackedMap, packed_fields};
 use althing_context::{Followed, Follower};
+use althing_keys::Keys;
 use althing_machine::capsules as holds;
 use althing_protocol::{Hash, Result, is_prefix};
 use althing_realm::{Freshness, LogEntry, View, blocking_with, changed_keys, kv};
@@ -27,8 +28,6 @@ use std::{
 };
 use uuid::Uuid;
 
-/// One capsule may have thousands of copies.
-const NAMES_SEARCHED_MAX: usize = 256;
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 
 pub(crate) type Path = Arc<str>;
@@ -37,15 +36,23 @@ pub(crate) type Path = Arc<str>;
 struct Listed {
     hint: Hint,
     size: u64,
+    /// The other capsules that its file and that file's sources began with.
+    firsts: Vec<Uuid>,
 }
 
-packed_fields!(Listed { hint, size });
+packed_fields!(Listed { hint, size, firsts });
+
+fn edited_key(first: Uuid, path: &[u8]) -> Vec<u8> {
+    [first.as_bytes(), path].concat()
+}
 
 #[derive(Default)]
 pub(crate) struct Index {
     /// Whether the initial scan has finished.
     is_scanned: bool,
     paths: PackedMap<Listed>,
+    /// The paths whose files have other content than they began with, by [`edited_key`].
+    edited: PackedMap<()>,
     /// Count and total size of capsules, excluding reserved paths.
     pub(crate) totals: (u64, u64),
     /// The prefixes whose policies have `on-read` transforms.
@@ -82,7 +89,10 @@ impl Index {
             return self.note_trash(position, record);
         }
         let weight = u64::from(!path::is_reserved(path));
-        if let Some(Listed { hint, size }) = self.paths.remove(key) {
+        if let Some(Listed { hint, size, firsts }) = self.paths.remove(key) {
+            for first in firsts {
+                self.edited.remove(&edited_key(first, key));
+            }
             self.totals = (self.totals.0 - weight, self.totals.1 - weight * size);
             self.to_measure.remove(path);
             let name = Name { path: path.into(), place: Place::Path };
@@ -98,8 +108,14 @@ impl Index {
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
             self.census.add(Name { path: Arc::clone(&path), place: Place::Path }, &record);
             self.to_measure.extend(self.is_transformed(&path).then_some(path));
-            self.paths
-                .insert(key, &Listed { hint: Hint::of(record.details.id), size: record.size() });
+            let id = record.details.id;
+            let files = record.details.identity.iter().flat_map(Identity::files);
+            let firsts = BTreeSet::from_iter(files.map(|it| it.file.first).filter(|it| *it != id));
+            for first in &firsts {
+                self.edited.insert(&edited_key(*first, key), &());
+            }
+            let firsts = Vec::from_iter(firsts);
+            self.paths.insert(key, &Listed { hint: Hint::of(id), size: record.size(), firsts });
         }
     }
 
@@ -164,10 +180,17 @@ impl Index {
         self.census.names(id).next().is_some()
     }
 
+    /// Whether anything may be left of `file`. Errs towards yes while it has copies.
+    pub(crate) fn knows_file(&self, file: FileId) -> bool {
+        self.knows(file.first)
+            || self.edited_from(file.first).next().is_some()
+            || self.trash.edited_from(file.first).next().is_some()
+    }
+
     /// A path by which to name the capsule. For a version of a hidden file, it is the private path, so that the
     /// access check on that path covers it.
     pub(crate) fn last_path(&self, id: Uuid) -> String {
-        let names = || self.census.names(id).take(NAMES_SEARCHED_MAX);
+        let names = || self.census.names(id).take(COPIES_SEARCHED_MAX);
         let present = names().find(|name| !matches!(name.place, Place::Trash(_)));
         let Some(name) = present.or_else(|| names().next()) else { return String::new() };
         let version = match name.place {
@@ -182,6 +205,30 @@ impl Index {
         let expires =
             |at| self.trash.at(at).is_some_and(|it| !it.is_kept() && !snapshots.have(&it));
         self.census.only_in_trash(id).is_some_and(|positions| positions.into_iter().all(expires))
+    }
+
+    pub(crate) fn has(&self, path: &str) -> bool {
+        self.paths.get(path.as_bytes()).is_some()
+    }
+
+    /// The paths of the files that began with the capsule `first`, or have such a source, but have other content now.
+    pub(crate) fn edited_from(&self, first: Uuid) -> impl Iterator<Item = Path> {
+        self.edited.from(first.into_bytes()).map_while(move |(key, ())| {
+            key.strip_prefix(first.as_bytes()).map(|path| String::from_utf8_lossy(path).into())
+        })
+    }
+
+    /// The versions in the trash that are the capsule `id`.
+    pub(crate) fn versions_with(&self, id: Uuid) -> impl Iterator<Item = Version> {
+        self.census.names(id).filter_map(|name| match name.place {
+            Place::Trash(position) => self.trash.at(position),
+            Place::Path | Place::Hold(_) => None,
+        })
+    }
+
+    /// The versions that may be of a file that began with the capsule `first`.
+    pub(crate) fn versions_from(&self, first: Uuid) -> impl Iterator<Item = Version> {
+        self.versions_with(first).chain(self.trash.edited_from(first))
     }
 
     pub(crate) fn paths_of(&self, id: Uuid) -> Vec<Path> {
@@ -290,7 +337,9 @@ impl Records {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{chunk::Link, keys::Secret, record::Details};
+    use crate::record::Details;
+    use althing_chunks::chunk::Link;
+    use althing_keys::Secret;
 
     #[test]
     fn removing_a_path_does_not_affect_capsules_with_a_similar_uuid() {

@@ -4,7 +4,9 @@ mod catalog;
 
 pub(crate) use catalog::{Index, Path};
 
-use crate::{Change, Found, Rule, keys::Keyring, mount, record::Record, tasks::Tasks};
+use crate::{Change, Found, Rule, identity::Deletions, mount, record::Record};
+use althing_chunks::tasks::Tasks;
+use althing_keys::Keyring;
 use althing_protocol::{Error, Result, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, Realm, View, blocking_with, kv};
 use parking_lot::{Mutex, MutexGuard};
@@ -14,6 +16,7 @@ pub(crate) struct Records {
     pub(crate) realm: Arc<Realm>,
     pub(crate) keyring: Arc<Keyring>,
     pub(crate) tasks: Tasks,
+    pub(crate) deletions: Deletions,
     /// Last log index applied to the catalogue, and the number of realm keys available when it was built.
     position: tokio::sync::Mutex<(u64, usize)>,
     index: Mutex<Index>,
@@ -22,7 +25,14 @@ pub(crate) struct Records {
 impl Records {
     pub(crate) fn new(tasks: Tasks, keyring: Arc<Keyring>) -> Self {
         let realm = Arc::clone(&tasks.0.realm);
-        Self { realm, keyring, tasks, position: Default::default(), index: Mutex::default() }
+        Self {
+            realm,
+            keyring,
+            tasks,
+            deletions: Deletions::default(),
+            position: Default::default(),
+            index: Mutex::default(),
+        }
     }
 
     /// The catalog, as of the last [`catch_up`](Self::catch_up).

@@ -1,7 +1,8 @@
 //! Finds location metadata in a capsule and blanks it out when streaming to a guest.
 
 use super::{Positions, Rights};
-use crate::{Body, Capsules, Found, collect, tasks::turn};
+use crate::{Body, Capsules, Found, collect};
+use althing_chunks::tasks::turn;
 use althing_operations::Context;
 use althing_positions::{Blanks, Obstacle, Source, names_position};
 use althing_protocol::{Error, Result};

@@ -4,8 +4,9 @@ use super::{
     item::Item,
     links::{State, is_named},
 };
-use crate::{Capsules, Change, json, path::KEYS};
-use althing_context::Retries;
+use crate::{Capsules, Change};
+use althing_context::{Retries, json};
+use althing_keys::KEYS;
 use althing_protocol::{Kind, PublicKey, Result};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
@@ -100,7 +101,7 @@ impl Capsules {
         let mut records = LinkRecords { revision, keys_revision, ..LinkRecords::default() };
         for (name, stored) in kv::below(view, RECORDS)? {
             let Ok(key) = name.parse() else { continue };
-            let plain = self.unseal_value(view, &record_key(&key), &stored.value);
+            let plain = self.keyring.unseal_value(view, &record_key(&key), &stored.value);
             // One bad record must not stop every write.
             let plain = plain.ok().flatten().unwrap_or_default();
             if let Ok(Versioned { version: VERSION, link }) = serde_json::from_slice(&plain) {

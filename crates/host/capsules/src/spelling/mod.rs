@@ -26,7 +26,7 @@ use crate::{
 };
 use althing_operations::{Among, Context};
 use althing_protocol::{Result, SYS, v1::Grant};
-use althing_realm::{Realm, View};
+use althing_realm::{Freshness, Realm, View};
 use futures::FutureExt;
 use names::{Keys, Names, Union, respell};
 use std::{collections::BTreeSet, sync::Arc};
@@ -58,24 +58,56 @@ impl Capsules {
             _ = self.trash.fill(context.read).boxed().await;
             self.records.catch_up(context.read).await?;
         }
-        let typed = path::rooted(path);
+        let (caller, path) = (context.clone(), path.to_owned());
+        self.inspect(context.read, move |this, view| {
+            this.stored_spelling(&caller, view, &this.granted(view)?, path, among)
+        })
+        .await
+    }
+
+    /// Like [`Self::resolve`] for each of the `paths`, in the local state.
+    pub(crate) async fn resolve_each(
+        self: &Arc<Self>,
+        context: &Context,
+        paths: Vec<String>,
+    ) -> Result<Vec<String>> {
+        if !paths.iter().any(|path| is_resolvable(path)) {
+            return Ok(paths);
+        }
         let caller = context.clone();
-        let stored = self.inspect(context.read, move |this, view| {
-            let stored = this.stored_spelling(view, &typed, among)?;
-            Ok((stored != typed && may_know(&caller, view, &stored)).then_some(stored))
+        let stored = self.inspect(Freshness::Local, move |this, view| {
+            let granted = this.granted(view)?;
+            let resolve =
+                |path| this.stored_spelling(&caller, view, &granted, path, Among::Present);
+            paths.into_iter().map(resolve).collect()
         });
-        Ok(stored.await?.unwrap_or_else(|| path.to_owned()))
+        stored.await
+    }
+
+    /// A grant for a folder that does not exist yet decides how it will be spelled. Blocks.
+    fn granted(&self, view: &View) -> Result<BTreeSet<String>> {
+        Ok(prefixes(self.realm.grant_list(view)?.iter().map(|(_, grant)| grant)))
     }
 
     /// Blocks.
-    fn stored_spelling(&self, view: &View, path: &str, among: Among) -> Result<String> {
-        let used = used(&self.records, view)?;
-        // A grant for a folder that does not exist yet decides how it will be spelled.
-        let granted = prefixes(self.realm.grant_list(view)?.iter().map(|(_, grant)| grant));
-        match among {
-            Among::Present => respell(path, &[&used, &granted]),
-            Among::History => respell(path, &[&Union(used, Trashed(&self.records)), &granted]),
+    fn stored_spelling(
+        &self,
+        context: &Context,
+        view: &View,
+        granted: &BTreeSet<String>,
+        path: String,
+        among: Among,
+    ) -> Result<String> {
+        if !is_resolvable(&path) {
+            return Ok(path);
         }
+        let typed = path::rooted(&path);
+        let used = used(&self.records, view)?;
+        let stored = match among {
+            Among::Present => respell(&typed, &[&used, granted])?,
+            Among::History => respell(&typed, &[&Union(used, Trashed(&self.records)), granted])?,
+        };
+        Ok(if stored != typed && may_know(context, view, &stored) { stored } else { path })
     }
 
     /// Returns the other spellings in which the absolute `path` is in use.

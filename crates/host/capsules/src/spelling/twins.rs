@@ -4,10 +4,10 @@
 use super::{Occupied, names::Names, reserved, used};
 use crate::{
     mount,
-    packed::{Packed, PackedMap},
     path::{self, POLICIES},
     records::Records,
 };
+use althing_chunks::packed::{Packed, PackedMap};
 use althing_context::{Problem, Problems};
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv};

@@ -1,18 +1,8 @@
 //! One transaction that adds dropped records to the trash, and updates their earlier versions.
 
-use super::{
-    Position, Snapshots, Trash, Version,
-    detour::{Hiding, Reason, hide_versions},
-    entry::Entry,
-    lineage::{UnlistedLinks, link},
-};
-use crate::{
-    Change,
-    camera::Cameras,
-    keys::Keys,
-    moves::{NotedIds, late, pass_on_ties},
-    record::Record,
-};
+use super::{Position, Snapshots, Trash, Version, carry::Carrier, entry::Entry};
+use crate::{Change, camera::Cameras, moves::late, record::Record};
+use althing_keys::Keys;
 use althing_machine::capsules::AtPath;
 use althing_protocol::Result;
 use althing_realm::View;
@@ -32,11 +22,9 @@ pub(super) struct Batch<'a> {
 /// What a batch has added. The catalog lacks it, so a record that depends on it must wait for the next batch.
 #[derive(Default)]
 struct Unlisted {
-    ids: HashSet<Uuid>,
-    /// Those of `ids` that were not hidden.
-    shared_ids: HashSet<Uuid>,
+    /// The capsules of the versions that are not hidden.
+    visible: HashSet<Uuid>,
     paths: HashSet<String>,
-    links: UnlistedLinks,
 }
 
 /// Whether a step has done all its work. If not, the next batch repeats it for the same record.
@@ -85,10 +73,8 @@ impl<'a> Batch<'a> {
         if let Some(record) = entry.record_for_trash(old, successor)?
             && let Some(version) = Version::of(position, &record)
         {
-            if self.pass_on_ties(&record, &version)? == Progress::Postponed
-                || self.hide_earlier_paths(&record)? == Progress::Postponed
-                || self.hide_drafts(entry, &record, &version)? == Progress::Postponed
-                || self.link_predecessors(&version)? == Progress::Postponed
+            if self.hide_earlier_paths(&version)? == Progress::Postponed
+                || self.follow_file(entry, &record, &version)? == Progress::Postponed
             {
                 return Ok(Progress::Postponed);
             }
@@ -98,93 +84,72 @@ impl<'a> Batch<'a> {
         Ok(Progress::Done)
     }
 
-    /// Gives `version` the ties of the file that it was saved over and those to its shot, and hands all on to its
-    /// replacement. Later steps can read them only once they are committed.
-    fn pass_on_ties(&mut self, record: &Record, version: &Version) -> Result<Progress> {
+    /// If the capsule is private, hides its versions at the paths that it had before.
+    fn hide_earlier_paths(&mut self, version: &Version) -> Result<Progress> {
         let Self { trash, view, keys, change, unlisted, .. } = self;
-        let arrival = record.details.origin.as_ref().map_or(0, |origin| origin.create);
-        let deleted = trash.deleted_for(view, version, arrival)?;
-        if unlisted.links.lacks_heir(&version.path)
-            || !pass_on_ties(change, view, keys, deleted, version.id)?
-            || !trash.note_shot(change, view, keys, version)?
-        {
-            return Ok(Progress::Postponed);
-        }
-        let Some(heir) = version.replaced_by else { return Ok(Progress::Done) };
-        if !trash.is_edit(view, version, heir, version.position.index)? {
-            return Ok(Progress::Done);
-        }
-        Ok(Progress::unless(!pass_on_ties(change, view, keys, record.details.ids(), heir)?))
-    }
-
-    /// If the file is private, hides its versions at the paths that it had before.
-    fn hide_earlier_paths(&mut self, record: &Record) -> Result<Progress> {
-        let Self { trash, view, keys, change, unlisted, .. } = self;
-        let Some(hiding) = Hiding::of(&trash.records.realm, record)? else {
-            return Ok(Progress::Done);
-        };
+        let Some(hiding) = trash.hiding_of(version)? else { return Ok(Progress::Done) };
         *change = trash.hide_earlier(take(change), view, keys, &hiding)?;
-        let has_unlisted = hiding.ids.iter().any(|id| unlisted.ids.contains(id));
-        Ok(Progress::unless(change.is_full() || has_unlisted))
+        Ok(Progress::unless(change.is_full() || unlisted.visible.contains(&hiding.id)))
     }
 
-    /// If `entry` hid the file, hides the versions that led up to it, and the deleted companions of a photo.
-    fn hide_drafts(
-        &mut self,
-        entry: &Entry,
-        record: &Record,
-        version: &Version,
-    ) -> Result<Progress> {
+    /// If `entry` hid or moved the file, does the same to its earlier versions.
+    fn follow_file(&mut self, entry: &Entry, record: &Record, last: &Version) -> Result<Progress> {
+        match (entry.hidden_at(record)?, entry.moved_to(last)) {
+            (Some(to), _) => self.hide_past(record, last, &to),
+            (None, Some(to)) => self.carry_past(record, last, to),
+            (None, None) => Ok(Progress::Done),
+        }
+    }
+
+    fn hide_past(&mut self, record: &Record, last: &Version, to: &str) -> Result<Progress> {
         let Self { trash, view, keys, change, unlisted, .. } = self;
-        let Some(to) = entry.hidden_at(record)? else {
-            unlisted.shared_ids.insert(version.id);
-            return Ok(Progress::Done);
-        };
-        let noted = NotedIds::of(view, keys, record)?;
-        if unlisted.links.has_heirs()
-            || unlisted.paths.contains(&*version.path)
-            || !unlisted.shared_ids.is_disjoint(&noted.companions)
-        {
+        if !unlisted.visible.is_empty() {
             return Ok(Progress::Postponed);
         }
-        let mut drafts =
-            Vec::from_iter(trash.drafts_of(version, record.details.ids())?.into_keys());
-        drafts.extend(trash.companion_versions(&noted, &version.path, &to)?);
-        *change = hide_versions(take(change), view, keys, drafts, &to, Reason::Draft)?;
+        *change = trash.hide_past(take(change), view, keys, (last, record), to)?;
         if change.is_full() {
             return Ok(Progress::Postponed);
         }
-        *change = take(change).and(late::mark_hidden(keys, &version.path, &to)?);
+        *change = take(change).and(late::mark_hidden(keys, &last.path, to)?);
         Ok(Progress::Done)
     }
 
-    fn link_predecessors(&mut self, version: &Version) -> Result<Progress> {
-        let Self { trash, view, keys, change, unlisted, .. } = self;
-        let Some(heir) = version.heir() else { return Ok(Progress::Done) };
-        if heir != version.id && unlisted.links.has_heir(version.id) {
+    fn carry_past(&mut self, record: &Record, last: &Version, to: &str) -> Result<Progress> {
+        let Self { trash, view, keys, snapshots, change, unlisted, .. } = self;
+        if unlisted.paths.contains(&*last.path) {
             return Ok(Progress::Postponed);
         }
-        for earlier in trash.predecessors(version, heir) {
-            if change.is_full() {
+        let versions = trash.versions_left_by(last, &record.identity(&last.path))?;
+        if versions.is_empty() {
+            return Ok(Progress::Done);
+        }
+        let carrier = Carrier::new(&trash.records, view, keys, snapshots)?;
+        for version in versions {
+            if change.is_full() || change.txn.writes.contains_key(&version.position.key()) {
                 return Ok(Progress::Postponed);
             }
-            *change = link(take(change), view, keys, earlier.position, heir)?;
-            if change.txn.writes.contains_key(&earlier.position.key()) {
-                unlisted.ids.insert(earlier.id);
-                unlisted.links.add(&earlier.path, Some(heir));
+            let relocation =
+                carrier.relocate(&version, &version.path.replacen(&*last.path, to, 1))?;
+            if !relocation.is_empty() {
+                unlisted.visible.insert(version.id);
+                unlisted.paths.insert(to.to_owned());
             }
+            *change = take(change).and(relocation);
         }
         Ok(Progress::Done)
     }
 
     fn add_record(&mut self, entry: &Entry, record: &Record, version: &Version) -> Result<()> {
-        let Self { view, keys, snapshots, cameras, change, unlisted, .. } = self;
-        let adopted = take(change).and(cameras.adopt(view, keys, &version.path, record)?);
-        *change = entry.add_record(adopted, record, version.position, snapshots)?;
-        unlisted.ids.insert(version.id);
-        unlisted.paths.insert(version.path.to_string());
+        let Self { trash, view, keys, snapshots, cameras, change, unlisted } = self;
+        let receipt = cameras.adopt(view, keys, &version.path, record)?;
+        let is_companion =
+            trash.finder.get().is_some_and(|it| it.photo_of(&version.path).is_some());
+        let marks = entry.note_tidying(record, version, is_companion)?;
+        let noted = take(change).and(receipt).and(marks).and(trash.note_shot(view, keys, version)?);
+        *change = entry.add_record(noted, record, version.position, snapshots)?;
         if change.txn.writes.contains_key(&version.position.key()) {
-            unlisted.links.add(&version.path, version.replaced_by);
+            unlisted.visible.extend((!version.is_hidden()).then_some(version.id));
+            unlisted.paths.insert(version.path.to_string());
         }
         Ok(())
     }

@@ -1,18 +1,20 @@
-//! Moves a folder's trash along with the folder.
+//! Moves the versions of a file along with the file, and a folder's trash along with the folder.
 //!
 //! A version goes along only if that shows it to nobody new, even if the files themselves gain readers: sharing a
 //! letter must not share its drafts. Snapshots and S3 versioning describe a path, so their versions stay.
 
-use super::{Fate, Filter, Position, Snapshots, Trash, Version, file_of, record};
+use super::{Filter, Snapshots, Trash, Version, file_of, hiding::hide_versions, record};
 use crate::{
     Change, FilePath, Rule,
     access::may,
     attached,
-    keys::Keys,
+    identity::Identity,
     mount,
     moves::{Audiences, Route},
+    records::Records,
     spelling,
 };
+use althing_keys::Keys;
 use althing_operations::{
     Context,
     text::{decode_base64, encode_base64},
@@ -20,9 +22,12 @@ use althing_operations::{
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv};
 use althing_transforms::Trigger;
-use std::sync::Arc;
+use std::{iter, sync::Arc};
 
-/// One transaction that moves versions.
+/// Plans what becomes of one version of a moved folder, given its new path. Blocks.
+type Follow = fn(&Carrier, &Version, &str) -> Result<Change>;
+
+/// One transaction that moves or hides versions.
 #[derive(Default)]
 struct Batch {
     change: Change,
@@ -30,53 +35,77 @@ struct Batch {
 }
 
 impl Trash {
-    /// Moves the versions of the paths that are now vacant, and returns whether there were any.
+    /// Moves the deleted files of a moved folder, and returns whether there were any.
     pub(crate) async fn carry(self: &Arc<Self>, context: &Context, route: &Route) -> Result<bool> {
+        // A file at the new path would seem to be the next version of the deleted one.
+        let follow: Follow = |carrier, version, to| match kv::revision(carrier.view, file_of(to))? {
+            0 => carrier.relocate(version, to),
+            _ => Ok(Change::default()),
+        };
+        self.follow_folder(context, route, follow).await
+    }
+
+    /// Hides the deleted files of a hidden folder, and returns whether there were any.
+    pub(crate) async fn hide_folder(
+        self: &Arc<Self>,
+        context: &Context,
+        route: &Route,
+    ) -> Result<bool> {
+        let follow: Follow = |&Carrier { view, keys, .. }, version, to| {
+            let visible = (version.is_file() && !version.is_hidden()).then_some(version.position);
+            hide_versions(Change::default(), view, keys, Vec::from_iter(visible), to, |_| true)
+        };
+        self.follow_folder(context, route, follow).await
+    }
+
+    async fn follow_folder(
+        self: &Arc<Self>,
+        context: &Context,
+        route: &Route,
+        follow: Follow,
+    ) -> Result<bool> {
         self.catch_up(Freshness::Linearizable).await?;
-        let mut has_carried = false;
+        let mut has_followed = false;
         let mut after = None;
         loop {
             let filter = Filter { path: route.from.clone(), exact: false, after };
-            let context = context.clone();
-            let route = route.clone();
-            let plan =
-                move |this: &Self, view: &View| this.plan_carrying(view, &context, &route, &filter);
+            let (context, route) = (context.clone(), route.clone());
+            let plan = move |this: &Self, view: &View| {
+                this.plan_following(view, &context, &route, &filter, follow)
+            };
             let batch = self.records.inspect_with(self, Freshness::Linearizable, plan).await?;
-            has_carried |= !batch.change.is_empty();
+            has_followed |= !batch.change.is_empty();
             self.records.commit(batch.change).await?;
             after = batch.next;
             if after.is_none() {
-                return Ok(has_carried);
+                return Ok(has_followed);
             }
         }
     }
 
-    fn plan_carrying(
+    /// Takes the versions of the paths that are vacant now, and that the caller could have moved. Blocks.
+    fn plan_following(
         &self,
         view: &View,
         context: &Context,
         route: &Route,
         filter: &Filter,
+        follow: Follow,
     ) -> Result<Batch> {
         let mut batch = Batch::default();
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(batch) };
         let snapshots = Snapshots::of(view)?;
-        let audiences = Audiences::of(&self.records.realm)?;
+        let carrier = Carrier::new(&self.records, view, &keys, &snapshots)?;
         for version in self.versions(filter)? {
             let Some(path) = route.destination(&version.path) else { continue };
-            let moved = Version { path: path.as_str().into(), ..version.clone() };
-            let from = file_of(&version.path);
-            let to = file_of(&path);
-            let is_pinned = version.is_kept() || snapshots.have(&version) || snapshots.have(&moved);
-            if is_pinned
-                || !audiences.keeps_past_hidden(from, to)
-                || !may_carry(view, context, from, to)?
-                || self.would_join_another_file(view, from, to)?
-                || spelling::check_file(&self.records, view, to).is_err()
-            {
+            let (from, to) = (file_of(&version.path), file_of(&path));
+            let is_allowed = may(context, "get", from)
+                && may(context, "delete", from)
+                && may(context, "put", to);
+            if !is_allowed || kv::revision(view, from)? > 0 {
                 continue;
             }
-            batch.change = batch.change.and(relocation(view, &keys, &version, &path)?);
+            batch.change = batch.change.and(follow(&carrier, &version, &path)?);
             if batch.change.is_full() {
                 batch.next = Some(version.cursor());
                 break;
@@ -85,30 +114,75 @@ impl Trash {
         Ok(batch)
     }
 
-    /// Whether the file at `from` was deleted and not moved, so that the one at `to` is unrelated. Blocks.
-    fn would_join_another_file(&self, view: &View, from: &str, to: &str) -> Result<bool> {
-        let newest = self.records.index().trash.after(from.into(), Position::LAST);
-        let has_moved =
-            newest.is_some_and(|it| *it.path == *from && it.fate == Some(Fate::Overwritten));
-        Ok(!has_moved && kv::revision(view, to)? > 0)
+    /// The earlier versions, with their sidecars, that a file has left at the path of `last`.
+    pub(super) fn versions_left_by(
+        &self,
+        last: &Version,
+        identity: &Identity,
+    ) -> Result<Vec<Version>> {
+        let index = self.records.index();
+        let older = |it: &Version| index.trash.after(Arc::clone(&it.path), it.position);
+        let earlier = iter::successors(older(last), older).take_while(|it| it.path == last.path);
+        let own =
+            Vec::from_iter(earlier.filter(|it| identity.files().any(|file| file.includes(it))));
+        drop(index);
+        let mut versions = Vec::new();
+        for version in own {
+            // The sidecars are found by their file, so they must go first.
+            versions.extend(self.sidecars(&version)?);
+            versions.push(version);
+        }
+        Ok(versions)
     }
 }
 
-/// Whether the file has left `from`, and the caller could have moved it to `to` without changing how it reads. Blocks.
-fn may_carry(view: &View, context: &Context, from: &str, to: &str) -> Result<bool> {
-    let is_allowed =
-        may(context, "get", from) && may(context, "delete", from) && may(context, "put", to);
-    if !is_allowed || FilePath::parse(to).is_err() {
-        return Ok(false);
+/// Gives versions new paths, where that is safe.
+pub(super) struct Carrier<'a> {
+    records: &'a Records,
+    view: &'a View,
+    keys: &'a Keys,
+    snapshots: &'a Snapshots,
+    audiences: Audiences,
+}
+
+/// All of these block.
+impl<'a> Carrier<'a> {
+    pub(super) fn new(
+        records: &'a Records,
+        view: &'a View,
+        keys: &'a Keys,
+        snapshots: &'a Snapshots,
+    ) -> Result<Self> {
+        Ok(Self { records, view, keys, snapshots, audiences: Audiences::of(&records.realm)? })
     }
+
+    /// The change is empty if `version` must stay.
+    pub(super) fn relocate(&self, version: &Version, path: &str) -> Result<Change> {
+        let Self { records, view, keys, snapshots, audiences } = self;
+        let moved = Version { path: path.into(), ..version.clone() };
+        let (from, to) = (file_of(&version.path), file_of(path));
+        let is_pinned = version.is_kept() || snapshots.have(version) || snapshots.have(&moved);
+        if is_pinned
+            || !audiences.keeps_past_hidden(from, to)
+            // An unreadable policy must not stop the trash.
+            || reads_alike(view, from, to) != Ok(true)
+            || FilePath::parse(to).is_err()
+            || spelling::check_file(records, view, to).is_err()
+        {
+            return Ok(Change::default());
+        }
+        relocation(view, keys, version, path)
+    }
+}
+
+/// An undelete applies no policy, so a version must already satisfy that of its path. Blocks.
+fn reads_alike(view: &View, from: &str, to: &str) -> Result<bool> {
     let old = Rule::of(view, from)?;
     let new = Rule::of(view, to)?;
-    // An undelete applies no policy, so a version must already satisfy that of its path.
     let is_alike = old.transforms(Trigger::OnRead) == new.transforms(Trigger::OnRead)
         && old.writer() == new.writer()
         && old.policy.encryption == new.policy.encryption;
-    let is_mounted = mount::is_mounted(view, from)? || mount::is_mounted(view, to)?;
-    Ok(is_alike && !is_mounted && kv::revision(view, from)? == 0)
+    Ok(is_alike && !mount::is_mounted(view, from)? && !mount::is_mounted(view, to)?)
 }
 
 /// The change that gives `version` a new path. Blocks.
@@ -116,6 +190,8 @@ fn relocation(view: &View, keys: &Keys, version: &Version, to: &str) -> Result<C
     let Some(mut record) = record(view, keys, version.position)? else {
         return Ok(Change::default());
     };
+    // Its id may have been derived from the old path.
+    record.details.identity = Some(record.identity(&version.path));
     // Another move may have been faster.
     let Some(origin) = record.details.origin.as_mut().filter(|it| *it.path == *version.path) else {
         return Ok(Change::default());

@@ -40,6 +40,17 @@ struct Copies {
 impl Trash {
     /// Builds the access check for `method` on versions at or below `path`.
     pub(crate) async fn read_check(
+        self: &Arc<Self>,
+        context: &Context,
+        method: &str,
+        path: &str,
+    ) -> Result<VersionCheck> {
+        self.require_migration(path).await?;
+        self.check_for_newest(context, method, path).await
+    }
+
+    /// Like [`Self::read_check`], but only for the present file or its delete marker, which need no migration.
+    pub(super) async fn check_for_newest(
         &self,
         context: &Context,
         method: &str,

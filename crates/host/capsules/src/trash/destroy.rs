@@ -1,6 +1,6 @@
 //! Permanently deletes trashed versions and their attachments at an owner's request.
 
-use super::{Fate, Filter, Position, Snapshots, Trash, Version};
+use super::{Fate, Filter, Position, Snapshots, Trash, Version, record};
 use crate::{Change, access::may, attached, limits::PATHS_SHOWN_MAX};
 use althing_operations::Context;
 use althing_protocol::{Result, is_prefix};
@@ -79,7 +79,7 @@ impl Trash {
                 continue;
             }
             if request.includes_snapshots && !request.is_dry_run {
-                for draft in self.drafts_elsewhere(&version, &request.filter)? {
+                for draft in self.drafts_elsewhere(view, &version, &request.filter)? {
                     if plan.earlier_paths.len() < PATHS_SHOWN_MAX
                         && check.present(&*draft.path).is_some()
                     {
@@ -121,13 +121,21 @@ impl Trash {
 
     /// The earlier versions of a file that `filter` misses. They stay, because they may be other documents that it
     /// overwrote, and the owner has not seen them.
-    fn drafts_elsewhere(&self, version: &Version, filter: &Filter) -> Result<Vec<Version>> {
+    fn drafts_elsewhere(
+        &self,
+        view: &View,
+        version: &Version,
+        filter: &Filter,
+    ) -> Result<Vec<Version>> {
         // The file's last version leads to all others.
         if !version.is_file() || version.fate == Some(Fate::Overwritten) {
             return Ok(Vec::new());
         }
-        let drafts = self.drafts_of(version, [version.id])?.into_values();
-        Ok(drafts.filter(|it| it.id != version.id && !filter.matches(it)).collect())
+        let Some(keys) = self.records.keyring.get(view)? else { return Ok(Vec::new()) };
+        let Some(last) = record(view, &keys, version.position)? else { return Ok(Vec::new()) };
+        let mut drafts = self.records.versions_of(view, &last.identity(&version.path));
+        drafts.retain(|it| it.id != version.id && !it.is_hidden() && !filter.matches(it));
+        Ok(drafts)
     }
 
     /// Builds a change that deletes `version`, its sidecars, and any attached keys orphaned by `kv del`. Blocks.

@@ -1,12 +1,12 @@
 //! Finds the document that a program has deleted in the middle of a save.
 
 use super::{
-    Disposable, Fate, Filter, Trash, Version, record,
-    undelete::{LeftoverKeys, gone},
+    Disposable, Fate, Filter, Origin, Trash, Version,
+    undelete::{LeftoverKeys, take_out},
 };
 use crate::{
-    Capsules, Change, access::may, attached, correction::is_media, mount, put::Target,
-    saves::SAVE_US_MAX, share::Move,
+    Capsules, Change, access::may, attached, correction::is_media, mount, saves::SAVE_US_MAX,
+    share::Move, target::Target,
 };
 use althing_media_kinds::litter::editor_backup;
 use althing_operations::Context;
@@ -22,14 +22,6 @@ pub enum Successor {
     Draft(String),
     /// The body of a put.
     Put,
-}
-
-/// A document that was deleted to make room for its next version.
-pub struct Displaced {
-    /// Brings it back, with its attached keys and its links.
-    pub restoration: Change,
-    /// If it had no stored entry: the log index that created it, from which its UUID was derived.
-    pub id_derived_from: Option<u64>,
 }
 
 /// A file that shows that a save was under way.
@@ -50,20 +42,20 @@ impl Trace {
 }
 
 impl Capsules {
-    /// Returns the document that has just left `path`, if a save was under way by then. Starts from the local
-    /// state, so that an ordinary put waits for no other member.
+    /// Returns the change that brings back the document that has just left `path`, with its entry and its links, if a save
+    /// was under way by then. Starts from the local state, so that an ordinary put waits for no other member.
     pub async fn displaced(
         self: &Arc<Self>,
         context: &Context,
         path: &str,
         successor: Successor,
-    ) -> Result<Option<Displaced>> {
+    ) -> Result<Option<Change>> {
         let vacant = path.to_owned();
         let trace =
             self.inspect(Freshness::Local, move |it, view| it.trace(view, &vacant, &successor));
         match trace.await? {
             // Boxed, to keep this rare path out of the future of every put.
-            Some(trace) if may(context, "get", path) => {
+            Some(trace) if may(context, "get", path) && self.realm.is_upgraded()? => {
                 self.displaced_by(context, path, trace).boxed().await
             }
             _ => Ok(None),
@@ -96,7 +88,7 @@ impl Capsules {
         context: &Context,
         path: &str,
         trace: Trace,
-    ) -> Result<Option<Displaced>> {
+    ) -> Result<Option<Change>> {
         let target = self.target(context, path, false).await?;
         self.trash.catch_up(Freshness::Linearizable).await?;
         let check = self.trash.read_check(context, "get", path).await?;
@@ -124,21 +116,22 @@ impl Trash {
         view: &View,
         target: &Target,
         version: &Version,
-    ) -> Result<(Displaced, Vec<Version>)> {
+    ) -> Result<(Change, Vec<Version>)> {
         let path = target.path.to_string();
-        let mut file =
-            record(view, &target.keys, version.position)?.ok_or_else(|| gone(version))?;
-        let created = file.details.origin.take().ok_or_else(|| gone(version))?.create;
+        let (mut file, Origin { create: created, .. }) = take_out(view, &target.keys, version)?;
         let until_us = version.until_us.min(version.dropped_us.saturating_add(SAVE_US_MAX));
         file.details.disposable = Some(Disposable::Duplicate { path: path.clone(), until_us });
 
         let restored = self.restore(view, &target.keys, version, LeftoverKeys::Restore)?;
         let mut restoration = restored.change.and(target.write(&file)?).expect(&path, Some(0));
         let head = restoration.txn.writes.get(&attached::key(&path, attached::HEAD));
-        let id_derived_from = head.is_none_or(Option::is_none).then_some(created);
+        if head.is_none_or(Option::is_none) {
+            let id = attached::entry_id(&self.records.realm, &path, created);
+            restoration = restoration.and(attached::bare_entry(&target.keys, &path, id)?);
+        }
         if !is_media(&path, &file.details) {
             restoration.moves.push(Move::Return { path, id: version.id, created });
         }
-        Ok((Displaced { restoration, id_derived_from }, restored.sources))
+        Ok((restoration, restored.sources))
     }
 }

@@ -3,20 +3,21 @@
 use super::{
     Fate, KEPT_US, Origin, Position, Snapshots, Version, VersionId, Versioning, file_of,
     fill::{open, trash_time_us},
-    hidden,
+    ingested,
     private_drops::PrivateDrops,
     release::Marker,
     tidied::{self, Tidying},
 };
 use crate::{
     Change, attached, hidden_folder,
-    keys::Keys,
+    identity::{COPIES_SEARCHED_MAX, FileId},
     maintenance::Place,
     mount,
     moves::{copies, hides},
     record::Record,
     records::Records,
 };
+use althing_keys::Keys;
 use althing_machine::capsules::{AtPath, Dropped};
 use althing_operations::text::encode_base64;
 use althing_protocol::{PublicKey, Result};
@@ -24,9 +25,6 @@ use althing_realm::View;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use uuid::Uuid;
-
-/// Maximum copies of a deleted capsule to search for a private one. The per-request access check covers the rest.
-pub(super) const COPIES_SEARCHED_MAX: usize = 256;
 
 /// Describes how a log entry deleted, moved or replaced a file.
 struct Loss {
@@ -79,6 +77,8 @@ pub(super) struct Entry<'a> {
     old: HashMap<&'a str, Vec<&'a AtPath>>,
     new: HashMap<&'a str, Record>,
     new_ids: HashSet<Uuid>,
+    /// Where the entry wrote each file, or one that continues it.
+    new_paths: HashMap<FileId, &'a str>,
     later: &'a Mutex<PrivateDrops>,
 }
 
@@ -95,9 +95,17 @@ impl<'a> Entry<'a> {
         for value in &dropped.old {
             old.entry(file_of(&value.path)).or_default().push(value);
         }
-        let new: HashMap<_, _> =
+        let new: HashMap<_, Record> =
             dropped.new.iter().filter_map(|it| Some((it.path.as_str(), open(keys, it)?))).collect();
         let new_ids = new.values().map(|record| record.details.id).collect();
+        let mut new_paths = HashMap::new();
+        for (path, record) in &new {
+            let identity = record.identity(path);
+            new_paths.insert(identity.file, *path);
+            for source in identity.sources {
+                new_paths.entry(source.file).or_insert(*path);
+            }
+        }
         let author = PublicKey::try_from(dropped.author.as_slice()).ok();
         Self {
             records,
@@ -109,6 +117,7 @@ impl<'a> Entry<'a> {
             old,
             new,
             new_ids,
+            new_paths,
             later,
         }
     }
@@ -127,7 +136,7 @@ impl<'a> Entry<'a> {
         Ok(change.put(&marker.key(), marker.seal(self.keys)?))
     }
 
-    /// Adds the trashed record, and the marks that it was hidden or tidied, to `change`, as applicable.
+    /// Adds the trashed record, and the mark that an ingested file was hidden, to `change`, as applicable.
     pub(super) fn add_record(
         &self,
         mut change: Change,
@@ -135,23 +144,39 @@ impl<'a> Entry<'a> {
         position: Position,
         snapshots: &Snapshots,
     ) -> Result<Change> {
-        if let Some(key) = hidden::key(record)
+        if let Some(key) = ingested::key(record)
             && self.has_become_private(record)?
         {
             change = change.put(&key, Vec::new());
         }
         let Some(version) = Version::of(position, record) else { return Ok(change) };
-        if let Some(author) = &self.author
-            && version.is_file()
-            && !self.new.contains_key(&*version.path)
-            && tidied::is_photo(&version.path, record)
-        {
-            change = change.and(tidied::note(self.keys, author, record, self.tidying(&version)?)?);
-        }
         if version.until_us > version.dropped_us || snapshots.have(&version) {
             change = change.put(&position.key(), record.seal(self.keys, &position.seal())?);
         }
         Ok(change)
+    }
+
+    /// Returns the marks of what the author has done with a photo, or with a companion of a hidden one.
+    pub(super) fn note_tidying(
+        &self,
+        record: &Record,
+        version: &Version,
+        is_companion: bool,
+    ) -> Result<Change> {
+        let is_photo = tidied::is_photo(&version.path, record);
+        let has_left =
+            version.is_file() && version.size > 0 && !self.new.contains_key(&*version.path);
+        let Some(author) = self.author.filter(|_| has_left && (is_photo || is_companion)) else {
+            return Ok(Change::default());
+        };
+        let step = self.tidying(version)?;
+        // What replaced a photo may be another one, so only hiding and unhiding reach that far.
+        let concerns_hiding = step == Tidying::Hidden
+            || hidden_folder::contains(&self.records.realm.privacy()?, &version.path);
+        if !is_photo && !concerns_hiding {
+            return Ok(Change::default());
+        }
+        tidied::note(self.keys, &author, record, step, concerns_hiding)
     }
 
     /// What this entry has done with the file of `version`, which has left its path.
@@ -189,9 +214,17 @@ impl<'a> Entry<'a> {
             return Ok(None);
         }
         let privacy = self.records.realm.privacy()?;
-        let mut written = self.new.iter().filter(|(_, new)| is_made_from(new, record));
+        let mut written = self.new.iter().filter(|(_, new)| new.is_made_from(record));
         let stays_open = written.any(|(new_path, _)| !hides(&privacy, path, new_path));
         Ok((!stays_open).then(|| to.clone()))
+    }
+
+    /// Returns the new path of the file of `version`, if this entry moved it.
+    pub(super) fn moved_to(&self, version: &Version) -> Option<&str> {
+        if !version.is_file() || self.new.contains_key(&*version.path) {
+            return None;
+        }
+        self.new_paths.get(&version.file()).copied()
     }
 
     /// Returns the id of the version or delete marker that supersedes `old`, if it was a versioned file. Blocks.
@@ -228,8 +261,13 @@ impl<'a> Entry<'a> {
         }
         let replacement = self.new.get(path);
         let mark = content.details.disposable.as_ref();
+        // Copying a folder may replace one file, and write a copy of its old content at another path.
+        let is_edited = replacement.is_some_and(|new| {
+            new.details.id != content.details.id
+                && new.identity(path).file == content.identity(path).file
+        });
         let loss = Loss {
-            is_moved: self.new_ids.contains(&content.details.id),
+            is_moved: self.new_ids.contains(&content.details.id) && !is_edited,
             is_replaced: replacement.is_some(),
             has_same_content: replacement
                 .is_some_and(|new| new.details.hash == content.details.hash),
@@ -258,9 +296,6 @@ impl<'a> Entry<'a> {
             is_marker: false,
             attached,
             fate: self.fate(path, &content, &loss)?,
-            replaced_by: replacement
-                .filter(|_| !is_sidecar && !loss.is_moved)
-                .map(|new| new.details.id),
             is_draft: false,
         });
         Ok(Some(record))
@@ -273,7 +308,10 @@ impl<'a> Entry<'a> {
             return Ok(Some(Fate::Overwritten));
         }
         let privacy = self.records.realm.privacy()?;
-        let written = self.new.iter().filter(|(_, new)| is_made_from(new, file));
+        if privacy.exclusive_grants().next().is_none() {
+            return Ok(None);
+        }
+        let written = self.new.iter().filter(|(_, new)| new.is_made_from(file));
         let mut paths = Vec::from_iter(written.map(|(path, _)| (*path).to_owned()));
         for name in self.records.index().census.names(file.details.id).take(COPIES_SEARCHED_MAX) {
             let was_gone = matches!(name.place, Place::Trash(at) if at.index <= self.index);
@@ -303,11 +341,4 @@ impl<'a> Entry<'a> {
         };
         self.old[file.path.as_str()].iter().filter_map(sealed).take(attached::KEYS_MAX).collect()
     }
-}
-
-/// Whether `new` was created from `old`'s content. Compares hashes, since moving to a stricter policy assigns a new
-/// UUID.
-fn is_made_from(new: &Record, old: &Record) -> bool {
-    let input = new.details.sent.as_ref().map(|(hash, _)| hash);
-    new.details.hash == old.details.hash || input == Some(&old.details.hash)
 }

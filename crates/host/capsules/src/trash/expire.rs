@@ -1,7 +1,8 @@
 //! Expires versions from the trash. The next garbage collection frees their chunks.
 
 use super::{Position, Snapshots, Trash, Version};
-use crate::{Change, json, limits::TRASH_VERSIONS_MAX};
+use crate::{Change, limits::TRASH_VERSIONS_MAX};
+use althing_context::json;
 use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, View, kv, now_us};
 use std::{ops::Range, sync::Arc};
@@ -21,6 +22,10 @@ impl Trash {
     /// Removes expired versions, and the oldest ones if the trash holds too many.
     pub(crate) async fn expire(self: &Arc<Self>) -> Result<()> {
         self.catch_up(Freshness::Linearizable).await?;
+        // A version that expires may be the link between two others.
+        if self.records.realm.is_upgraded()? {
+            self.require_migration("trash").await?;
+        }
         let due = self.records.inspect(Freshness::Local, |this, view| {
             let snapshots = Snapshots::of(view)?;
             let left_to_others = before_joining(&this.realm)?;

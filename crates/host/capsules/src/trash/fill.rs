@@ -9,7 +9,10 @@ use super::{
     entry::Entry,
     private_drops::PrivateDrops,
 };
-use crate::{Change, Rule, chunk::Link, json, keys::Keys, record::Record};
+use crate::{Change, Rule, record::Record};
+use althing_chunks::chunk::Link;
+use althing_context::json;
+use althing_keys::Keys;
 use althing_machine::capsules::AtPath;
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View, blocking_with, kv};

@@ -1,8 +1,9 @@
-//! Records when a folder was deleted as a whole, so that restoring it leaves out what it had lost before.
+//! Records when a folder was deleted as a whole, so that it is one entry, and restoring it leaves out what it had lost before.
 
 use super::{Trash, Version};
-use crate::{Change, keys::Keys, path::composed, sealed};
+use crate::{Change, path::composed, sealed};
 use althing_context::records::Record;
+use althing_keys::Keys;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
@@ -12,9 +13,9 @@ const DELETIONS: &str = "/.althing/nodes/folder-deletions/";
 
 /// The latest deletion of one folder.
 #[derive(Serialize, Deserialize)]
-pub(super) struct FolderDeletion {
+pub(crate) struct FolderDeletion {
     /// Ends with a slash.
-    folder: String,
+    pub(crate) folder: String,
     /// The last log index before it began.
     since: u64,
     /// Until then, deleting the folder again continues this deletion.
@@ -39,7 +40,7 @@ impl FolderDeletion {
     }
 
     /// Whether the folder had lost `version` before it was deleted.
-    pub(super) fn follows(&self, version: &Version) -> bool {
+    pub(crate) fn follows(&self, version: &Version) -> bool {
         version.path.starts_with(&self.folder) && version.position.index <= self.since
     }
 }
@@ -83,17 +84,24 @@ impl Trash {
         self.records.commit(change.await?).await
     }
 
-    /// Forgets the deletions that no longer keep any version from being restored.
+    /// The outermost folders below `parent` that were deleted as a whole, and are still empty. Blocks.
+    pub(crate) fn deleted_folders(&self, view: &View, parent: &str) -> Result<Vec<FolderDeletion>> {
+        let Some(keys) = self.records.keyring.get(view)? else { return Ok(Vec::new()) };
+        let mut all = FolderDeletion::within(view, &keys, parent)?;
+        all.retain(|it| {
+            it.folder != parent && self.records.index().under(&it.folder).next().is_none()
+        });
+        all.sort_by(|one, other| one.folder.cmp(&other.folder));
+        all.dedup_by(|inner, outer| inner.folder.starts_with(&outer.folder));
+        Ok(all)
+    }
+
+    /// Forgets the deletions of which the trash has nothing left.
     pub(super) async fn expire_deletions(self: &Arc<Self>) -> Result<()> {
         let spent = self.records.inspect(Freshness::Local, |records, view| {
             let Some(keys) = records.keyring.get(view)? else { return Ok(Vec::new()) };
             let mut all = FolderDeletion::within(view, &keys, "/")?;
-            all.retain(|deletion| {
-                let index = records.index();
-                let mut versions = index.trash.starting_with(&deletion.folder);
-                // An incomplete one is needed as long as the trash has any of its files.
-                !versions.any(|version| !deletion.is_complete || deletion.follows(&version))
-            });
+            all.retain(|it| records.index().trash.starting_with(&it.folder).next().is_none());
             Ok(all.iter().map(|deletion| key(&keys, &deletion.folder)).collect())
         });
         self.records.delete(spent.await?).await

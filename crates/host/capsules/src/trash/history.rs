@@ -199,7 +199,10 @@ impl Capsules {
             opened => Some(opened?),
         };
         self.trash.catch_up(context.read).await?;
-        let check = self.trash.read_check(context, "get", &path).await?;
+        let check = match id {
+            Some(_) => self.trash.read_check(context, "get", &path).await?,
+            None => self.trash.check_for_newest(context, "get", &path).await?,
+        };
         let version =
             self.records.inspect_with(&self.trash, Freshness::Local, move |trash, view| {
                 let present = present.as_ref();

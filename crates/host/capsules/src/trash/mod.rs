@@ -3,7 +3,8 @@
 //! ```text
 //!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select, check ─> undelete
 //!                                                  ├─> destroy    at an owner's request
-//!                                                  ├─> carry      along with a moved folder
+//!                                                  ├─> carry      along with a moved file or folder
+//!                                                  ├─> hiding     out of sight, along with a hidden file
 //!                                                  ├─> folders    tell a folder's deletion from earlier ones
 //!                                                  ├─> expire     after the retention period
 //!                                                  ├─> evict      early, when a disk is full: care/collect/room
@@ -16,23 +17,19 @@
 mod batch;
 mod carry;
 mod check;
-mod companions;
 mod destroy;
-mod detour;
 mod displaced;
 mod disposable;
-mod drafts;
 mod edits;
 mod entry;
 mod expire;
 mod fill;
 mod folders;
-mod hidden;
+mod hiding;
 mod history;
-mod lineage;
+mod ingested;
 mod private_drops;
 mod release;
-mod saves;
 mod select;
 mod snapshots;
 pub(crate) mod tidied;
@@ -40,35 +37,28 @@ mod undelete;
 mod versioning;
 mod versions;
 
+use crate::{Change, attached, moves::AttachedFinder, record::Record, records::Records};
+use althing_chunks::{Ledger, packed::Packed, packed_fields};
+use althing_keys::Keys;
+use althing_protocol::Result;
+use althing_realm::{Freshness, View, kv};
 use check::VersionCheck;
 pub(crate) use destroy::Emptying;
-pub use displaced::{Displaced, Successor};
+pub use displaced::Successor;
 pub(crate) use disposable::Disposable;
 pub(crate) use expire::recent_cut_us;
 pub(crate) use fill::trash_time_us;
-pub use hidden::INGEST_SOURCE;
+pub(crate) use folders::FolderDeletion;
 pub use history::{PathVersion, VersionListing};
+pub use ingested::INGEST_SOURCE;
 pub(crate) use select::Filter;
+use serde::{Deserialize, Serialize};
 pub(crate) use snapshots::Snapshots;
 pub use snapshots::{FolderSnapshot, SnapshotSchedule};
+use std::{collections::BTreeMap, fmt, sync::Arc};
 pub(crate) use undelete::Choice;
 pub use versioning::{VersionId, Versioning};
 pub(crate) use versions::{Version, Versions};
-
-use crate::{
-    Change, attached,
-    keys::Keys,
-    moves::AttachedFinder,
-    packed::{Packed, packed_fields},
-    record::Record,
-    records::Records,
-    store::Ledger,
-};
-use althing_protocol::Result;
-use althing_realm::{Freshness, View, kv};
-use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt, sync::Arc};
-use uuid::Uuid;
 
 /// Key prefix for trashed versions, followed by the log position. Keys omit the old path, which may be private.
 pub(crate) const VERSIONS: &str = "/.althing/nodes/trash/";
@@ -78,12 +68,14 @@ const KEPT_US: u64 = 253_402_300_799_000_000;
 
 /// Fills, searches and empties the trash.
 pub(crate) struct Trash {
-    records: Arc<Records>,
+    pub(crate) records: Arc<Records>,
     ledger: Ledger,
     /// Kept here, because the trash sees every edit of a photo, whatever its route.
     pub(crate) finder: AttachedFinder,
     /// Ensures that only one task per node fills the trash at a time.
     filling: tokio::sync::Mutex<()>,
+    /// The same for the [migration](crate::migration).
+    pub(crate) migrating: tokio::sync::Mutex<()>,
     /// Serialises version removal per path on this node. Locks are striped by path hash.
     removing: [tokio::sync::Mutex<()>; 32],
 }
@@ -95,12 +87,13 @@ impl Trash {
             ledger,
             finder: AttachedFinder::default(),
             filling: Default::default(),
+            migrating: Default::default(),
             removing: Default::default(),
         }
     }
 
     /// Works off `pending`, one transaction at a time. `step` builds each from a fresh state, and removes what it covers.
-    async fn commit_in_steps<T: Send + 'static>(
+    pub(crate) async fn commit_in_steps<T: Send + 'static>(
         self: &Arc<Self>,
         mut pending: Vec<T>,
         step: fn(&Self, &View, &mut Vec<T>) -> Result<Change>,
@@ -159,7 +152,7 @@ impl Position {
     }
 
     /// The change that replaces the record here. It fails rather than bring back one that was destroyed. Blocks.
-    fn rewrite(self, view: &View, keys: &Keys, record: &Record) -> Result<Change> {
+    pub(crate) fn rewrite(self, view: &View, keys: &Keys, record: &Record) -> Result<Change> {
         let key = self.key();
         let unchanged = Change::default().expect(&key, Some(kv::revision(view, &key)?));
         Ok(unchanged.put(&key, record.seal(keys, &self.seal())?))
@@ -192,18 +185,23 @@ pub(crate) struct Origin {
     /// How the file was removed. `None` for plain deletions, and in records from before this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fate: Option<Fate>,
-    /// The capsule that took this one's place, or a later one if that is gone. It leads back here after a rename.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) replaced_by: Option<Uuid>,
     /// Whether it was a later version that moved to the private path in `fate`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_draft: bool,
 }
 
+impl Origin {
+    /// Records that the file has gone to the private `path`: with this content, or else as a later version.
+    pub(crate) fn hide(&mut self, path: &str, is_draft: bool) {
+        self.fate = Some(Fate::MovedTo(path.to_owned()));
+        self.is_draft = is_draft;
+    }
+}
+
 /// How a file was removed from its path, for cases that affect access control.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Fate {
+pub(crate) enum Fate {
     /// The file was overwritten with different content.
     Overwritten,
     /// The file was moved to this private path.

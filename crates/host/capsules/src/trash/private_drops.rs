@@ -1,7 +1,7 @@
 //! Finds private copies that are missing from the catalogue because they are deleted but not yet in the trash.
 
 use super::fill::open;
-use crate::keys::Keys;
+use althing_keys::Keys;
 use althing_protocol::Result;
 use althing_realm::Realm;
 use std::collections::HashMap;

@@ -2,18 +2,18 @@
 
 use super::{
     Fate, Origin, Position, Trash, Version, VersionId, Versioning,
-    detour::{Reason, hide_versions},
     fill::trash_time_us,
+    hiding::hide_versions,
     record,
     undelete::{LeftoverKeys, gone},
 };
 use crate::{
     Capsules, Change, FilePath, Found,
     access::need,
-    keys::Keys,
     record::{Details, Record},
     records::Records,
 };
+use althing_keys::Keys;
 use althing_operations::Context;
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::{Freshness, View, kv, now_us};
@@ -204,7 +204,7 @@ impl Capsules {
         let position = version.position;
         let change = self.inspect(Freshness::Local, move |this, view| {
             let Some(keys) = this.keyring.get(view)? else { return Ok(Change::default()) };
-            hide_versions(Change::default(), view, &keys, vec![position], &copy, Reason::Moved)
+            hide_versions(Change::default(), view, &keys, vec![position], &copy, |_| false)
         });
         self.records.commit(change.await?).await?;
         self.trash.catch_up(Freshness::Linearizable).await

@@ -4,7 +4,8 @@
 //! later deleted or replaced, the trash retains it for as long as the key exists.
 
 use super::{Trash, Version};
-use crate::{Change, json, limits::SNAPSHOTS_MAX, path};
+use crate::{Change, limits::SNAPSHOTS_MAX, path};
+use althing_context::json;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv, now_us};
 use schemars::JsonSchema;

@@ -1,13 +1,13 @@
 //! Remembers which photos each person has hidden, deleted or moved, so that adding them again does not undo that.
 //!
-//! A photo is known by its content, whatever its name. Only the person's own steps count, so nobody's upload is left out
+//! A photo is known by its content, whatever its name. So are a hidden photo's sidecars, and its state before edits. Only the person's own steps count, so nobody's upload is left out
 //! because of what somebody else did.
 
 use crate::{
-    Capsules, Change, access::may, camera::is_transient, keys::Keys, moves::late, record::Record,
-    sealed,
+    Capsules, Change, access::may, camera::is_transient, moves::late, record::Record, sealed,
 };
 use althing_context::records;
+use althing_keys::Keys;
 use althing_media_kinds::MediaKind;
 use althing_operations::Context;
 use althing_protocol::{PublicKey, Result};
@@ -52,20 +52,29 @@ fn key(keys: &Keys, person: &PublicKey, hash: &str) -> String {
 }
 
 /// Whether leaving `path` is worth a mark for `record`. A phone's temporary name is no tidying.
-pub(super) fn is_photo(path: &str, record: &Record) -> bool {
+pub(crate) fn is_photo(path: &str, record: &Record) -> bool {
     record.size() > 0
         && MediaKind::of(path, &record.details.content_type).is_some()
         && !is_transient(path)
 }
 
-/// The change that notes the `step` that `person` has taken with the photo `record`.
+/// The change that notes the `step` that `person` has taken with `record`. With `counts_for_original`, it also applies to
+/// the photo as it was before any edit.
 pub(super) fn note(
     keys: &Keys,
     person: &PublicKey,
     record: &Record,
     step: Tidying,
+    counts_for_original: bool,
 ) -> Result<Change> {
-    sealed::put(keys, &key(keys, person, record.sent_hash()), &Mark { step, id: record.details.id })
+    let identity = record.details.identity.as_ref().filter(|_| counts_for_original);
+    let original = identity.and_then(|identity| identity.original.as_deref());
+    let mark = Mark { step, id: record.details.id };
+    let mut change = Change::default();
+    for hash in original.into_iter().chain([record.sent_hash()]) {
+        change = change.and(sealed::put(keys, &key(keys, person, hash), &mark)?);
+    }
+    Ok(change)
 }
 
 /// The change that makes the content `hash` new to `person` again. Blocks.
@@ -89,6 +98,12 @@ impl Capsules {
         wanted: &str,
         hash: &str,
     ) -> Result<Option<Tidied>> {
+        // Many photos have equal sidecars, so one counts as tidied only while its photo is missing too.
+        if let Some(photo) = self.finder().and_then(|finder| finder.photo_of(wanted))
+            && self.has_photo(view, &photo)?
+        {
+            return Ok(None);
+        }
         let is_readable = |path: &str| may(context, "get", path);
         let key = key(keys, &context.caller.key, hash);
         let Some(Mark { step, id }) = sealed::get(view, keys, &key)? else {

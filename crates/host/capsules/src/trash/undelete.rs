@@ -8,10 +8,11 @@ use crate::{
     Change, FolderPath,
     access::{SEAL, may},
     attached,
-    keys::Keys,
+    identity::Identity,
     moves::hides,
     record::Record,
 };
+use althing_keys::Keys;
 use althing_operations::{Context, text::decode_base64};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
@@ -76,12 +77,6 @@ pub(super) struct Restoration {
     pub(super) change: Change,
     /// The versions that the change copies: the file and its sidecars.
     pub(super) sources: Vec<Version>,
-}
-
-/// A record from the trash, sealed for its old path again.
-struct Resealed {
-    value: Vec<u8>,
-    origin: Origin,
 }
 
 /// One transaction that restores files.
@@ -221,7 +216,9 @@ impl Trash {
         leftovers: LeftoverKeys,
     ) -> Result<Restoration> {
         let path = &*file.path;
-        let Resealed { value: file_value, origin } = reseal(view, keys, file)?;
+        let (mut record, origin) = take_out(view, keys, file)?;
+        record.details.identity = Some(self.identity_on_return(view, &record, path));
+        let file_value = record.seal(keys, path)?;
         let mut sources = vec![file.clone()];
 
         let mut attached_values = BTreeMap::new();
@@ -238,7 +235,8 @@ impl Trash {
             attached_values.insert(attached::key(path, name), decode_base64(name, value)?);
         }
         for sidecar in self.sidecars(file)? {
-            attached_values.insert(sidecar.path.to_string(), reseal(view, keys, &sidecar)?.value);
+            let (record, _) = take_out(view, keys, &sidecar)?;
+            attached_values.insert(sidecar.path.to_string(), record.seal(keys, &sidecar.path)?);
             sources.push(sidecar);
         }
 
@@ -255,13 +253,25 @@ impl Trash {
         }
         Ok(Restoration { change, sources })
     }
+
+    /// Which file a version is once it is back at `path`. If its own file has moved on, it becomes a copy. Blocks.
+    fn identity_on_return(&self, view: &View, version: &Record, path: &str) -> Identity {
+        let own = version.identity(path);
+        match self.records.find(view, path) {
+            Ok(Some(present)) => present.identity().taking(own, view),
+            _ if self.records.is_present(view, own.file) => {
+                Identity::for_copy(version.details.id).taking(own, view)
+            }
+            _ => own,
+        }
+    }
 }
 
-/// Reseals a trashed record for its original path. Blocks.
-fn reseal(view: &View, keys: &Keys, version: &Version) -> Result<Resealed> {
+/// Returns a trashed record as it was before. Blocks.
+pub(super) fn take_out(view: &View, keys: &Keys, version: &Version) -> Result<(Record, Origin)> {
     let mut record = record(view, keys, version.position)?.ok_or_else(|| gone(version))?;
     let origin = record.details.origin.take().ok_or_else(|| gone(version))?;
-    Ok(Resealed { value: record.seal(keys, &version.path)?, origin })
+    Ok((record, origin))
 }
 
 pub(super) fn gone(version: &Version) -> Error {

@@ -1,7 +1,8 @@
 //! Top-level folders that keep old versions of their files, like versioned S3 buckets.
 
 use super::Position;
-use crate::{Capsules, Change, Found, packed::Packed, path::is_reserved};
+use crate::{Capsules, Change, Found, path::is_reserved};
+use althing_chunks::packed::Packed;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};

@@ -1,12 +1,8 @@
 //! In-memory index of trashed versions by path and age, maintained by the catalogue.
 
 use super::{Fate, KEPT_US, Position, VersionId, file_of};
-use crate::{
-    Found,
-    packed::{PackedMap, packed_fields},
-    record::Record,
-    records::Path,
-};
+use crate::{Found, identity::FileId, record::Record, records::Path};
+use althing_chunks::{packed::PackedMap, packed_fields};
 use althing_realm::AgeClock;
 use uuid::Uuid;
 
@@ -18,14 +14,15 @@ pub(crate) struct Version {
     pub(crate) id: Uuid,
     pub(crate) size: u64,
     /// Log index at which the version was written to its path.
-    pub(super) revision: u64,
+    pub(crate) revision: u64,
     pub(crate) modified_us: u64,
     pub(crate) dropped_us: u64,
     pub(crate) until_us: u64,
     pub(super) version_id: VersionId,
     pub(crate) is_marker: bool,
-    pub(super) fate: Option<Fate>,
-    pub(super) replaced_by: Option<Uuid>,
+    pub(crate) fate: Option<Fate>,
+    /// Absent if it can be derived.
+    pub(crate) stored_file: Option<FileId>,
     pub(super) is_draft: bool,
 }
 
@@ -41,7 +38,7 @@ packed_fields!(Version {
     version_id,
     is_marker,
     fate,
-    replaced_by,
+    stored_file,
     is_draft,
 });
 
@@ -60,7 +57,7 @@ impl Version {
             version_id: record.details.version_id,
             is_marker: origin.is_marker,
             fate: origin.fate.clone(),
-            replaced_by: origin.replaced_by,
+            stored_file: record.details.identity.as_ref().map(|identity| identity.file),
             is_draft: origin.is_draft,
         })
     }
@@ -74,6 +71,16 @@ impl Version {
             modified_us: found.record.details.modified_us,
             ..Self::default()
         }
+    }
+
+    pub(crate) fn file(&self) -> FileId {
+        self.stored_file.unwrap_or_else(|| FileId::derived(self.id, &self.path))
+    }
+
+    /// Builds an index key that groups edited versions by the capsule that their file began with.
+    fn edited_key(&self) -> Option<Vec<u8>> {
+        let first = self.stored_file.map(|file| file.first).filter(|first| *first != self.id)?;
+        Some([first.as_bytes().to_vec(), age_key(self.position)].concat())
     }
 
     /// Whether the version is retained by versioning, which exempts it from expiry and eviction.
@@ -101,6 +108,10 @@ impl Version {
 
     pub(crate) fn is_file(&self) -> bool {
         !self.is_marker && file_of(&self.path) == &*self.path
+    }
+
+    pub(crate) fn is_hidden(&self) -> bool {
+        matches!(self.fate, Some(Fate::MovedTo(_)))
     }
 
     /// The private path to which the file has gone.
@@ -139,11 +150,6 @@ fn path_key(path: &str, position: Position) -> Vec<u8> {
     path.bytes().chain([0]).chain(newest_first).collect()
 }
 
-/// Builds an index key that groups the versions that capsule `id` overwrote.
-fn replacement_key(id: Uuid, position: Position) -> Vec<u8> {
-    [id.as_bytes().to_vec(), age_key(position)].concat()
-}
-
 #[derive(Default)]
 pub(crate) struct Versions {
     /// Keyed by [`age_key`].
@@ -152,8 +158,8 @@ pub(crate) struct Versions {
     by_path: PackedMap<Position>,
     /// The subset of `by_path` retained by versioning.
     kept: PackedMap<Position>,
-    /// Keyed by [`replacement_key`].
-    by_replacement: PackedMap<Position>,
+    /// Keyed by [`Version::edited_key`].
+    edited: PackedMap<Position>,
     /// The number of files, without sidecars and delete markers.
     pub(crate) count: u64,
     pub(crate) bytes: u64,
@@ -167,8 +173,8 @@ impl Versions {
         if version.is_kept() {
             self.kept.insert(&key, &version.position);
         }
-        if let Some(id) = version.replaced_by {
-            self.by_replacement.insert(&replacement_key(id, version.position), &version.position);
+        if let Some(key) = version.edited_key() {
+            self.edited.insert(&key, &version.position);
         }
         self.by_path.insert(&key, &version.position);
         self.by_age.insert(&age_key(version.position), version);
@@ -181,8 +187,8 @@ impl Versions {
         let key = path_key(&version.path, position);
         self.by_path.remove(&key);
         self.kept.remove(&key);
-        if let Some(id) = version.replaced_by {
-            self.by_replacement.remove(&replacement_key(id, position));
+        if let Some(key) = version.edited_key() {
+            self.edited.remove(&key);
         }
         Some(version)
     }
@@ -191,11 +197,11 @@ impl Versions {
         self.by_age.get(&age_key(position))
     }
 
-    /// The versions that capsule `id` overwrote, oldest first.
-    pub(super) fn replaced_by(&self, id: Uuid) -> Vec<Version> {
-        let later = self.by_replacement.from(id.into_bytes());
-        let matching = later.take_while(|(key, _)| key.starts_with(id.as_bytes()));
-        matching.filter_map(|(_, position)| self.at(position)).collect()
+    /// The versions of the files that began with the capsule `first`, but had other content by then. Oldest first.
+    pub(crate) fn edited_from(&self, first: Uuid) -> impl Iterator<Item = Version> {
+        let later = self.edited.from(first.into_bytes());
+        let matching = later.take_while(move |(key, _)| key.starts_with(first.as_bytes()));
+        matching.filter_map(|(_, position)| self.at(position))
     }
 
     pub(crate) fn oldest_first(&self) -> impl Iterator<Item = Version> {
@@ -280,7 +286,7 @@ mod tests {
                 version_id: Versioning::Enabled.marker_id(step),
                 is_marker: kind % 5 == 0,
                 fate: fates[usize::from(kind % 3)].clone(),
-                replaced_by: (kind % 3 == 1).then_some(Uuid::nil()),
+                stored_file: (kind % 3 == 1).then(|| FileId::derived(Uuid::nil(), "/a")),
                 is_draft: kind % 6 == 2,
             };
             if kind > 64 {
@@ -288,8 +294,8 @@ mod tests {
                 plain.insert(position, version);
             }
         }
-        let replaced = plain.values().filter(|it| it.replaced_by.is_some());
-        assert!(versions.replaced_by(Uuid::nil()).iter().eq(replaced));
+        let edited = plain.values().filter(|it| it.stored_file.is_some());
+        assert!(versions.edited_from(Uuid::nil()).eq(edited.cloned()));
         assert!(versions.oldest_first().eq(plain.into_values()));
     }
 

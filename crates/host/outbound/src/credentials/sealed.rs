@@ -99,7 +99,7 @@ pub(super) fn unseal<T: DeserializeOwned>(
     key: &str,
     value: &[u8],
 ) -> Result<Option<T>> {
-    let plain = capsules.unseal_value(view, key, value)?;
+    let plain = capsules.keyring.unseal_value(view, key, value)?;
     Ok(plain.and_then(|plain| serde_json::from_slice(&plain).ok()))
 }
 

@@ -11,7 +11,7 @@ const MEASURED: [&[u8]; 8] = [
     b"/readings-history/",
     b"/.althing/nodes/results/",
     b"/.althing/nodes/facts/",
-    b"/.althing/nodes/companion-heirs/",
+    b"/.althing/nodes/ties/",
     b"/.althing/nodes/role-joins",
     b"/.althing/nodes/extensions/",
     b"/.althing/nodes/mqtt/",

@@ -1,15 +1,12 @@
-//! Moving and hiding files and folders. The rules are in [`althing_capsules::moves`]; this module makes the UUIDs go along.
+//! Moving and hiding files and folders. The rules are in [`althing_capsules::moves`].
 
 use super::{by_place, on_sys};
-use crate::{Tree, api, entry::Loaded};
-use althing_capsules::{
-    Change, mount,
-    moves::{HideInput, HideStep, MoveCheck, MoveInput, MoveStep, Route, UnhideInput},
-    path,
+use crate::{Tree, api};
+use althing_capsules::moves::{
+    HideInput, HideStep, MoveCheck, MoveInput, MoveStep, Route, UnhideInput,
 };
 use althing_operations::{Context, Operation, Paths, with};
 use althing_protocol::Result;
-use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -31,7 +28,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             "Moves a file or a folder, one transaction a call. A folder gains no reader unless you ask for that.",
             on_sys(&["get", "put", "delete"], "from and to"),
             by_place,
-            with(tree, Tree::move_files),
+            with(tree, move_files),
         ).paths(Paths::of(&["from", "to"]).resumed_at("after"))
         .example(json!({"from": "/photos/trip/", "to": "/photos/Rome/"})),
         Operation::local_action(
@@ -66,34 +63,13 @@ async fn check(tree: Arc<Tree>, context: Context, input: CheckMoveInput) -> Resu
 }
 
 async fn hide(tree: Arc<Tree>, context: Context, input: HideInput) -> Result<HideStep> {
-    tree.capsules.hide(&context, input, |route| tree.keep_id(route)).await
+    tree.capsules.hide(&context, input).await
 }
 
 async fn unhide(tree: Arc<Tree>, context: Context, input: UnhideInput) -> Result<HideStep> {
-    tree.capsules.unhide(&context, input, |route| tree.keep_id(route)).await
+    tree.capsules.unhide(&context, input).await
 }
 
-impl Tree {
-    /// Runs the next step of a move as the caller.
-    pub async fn move_files(
-        self: Arc<Self>,
-        context: Context,
-        input: MoveInput,
-    ) -> Result<MoveStep> {
-        self.capsules.move_step(&context, &input, |route| self.keep_id(route)).await
-    }
-
-    /// The change that stores a file's UUID at its new path, since it may have been derived from the old one.
-    pub async fn keep_id(&self, route: Route) -> Result<Change> {
-        let to = route.to.clone();
-        let entry = self.capsules.inspect(Freshness::Local, move |capsules, view| {
-            let has_no_entry = route.is_folder()
-                || path::is_reserved(&route.to)
-                || mount::is_mounted(view, &route.from)?
-                || mount::is_mounted(view, &route.to)?;
-            if has_no_entry { Ok(None) } else { Loaded::at(capsules, view, &route.from) }
-        });
-        let Some(entry) = entry.await? else { return Ok(Change::default()) };
-        Ok(entry.guard().and(entry.head.write(&self.capsules, &to).await?))
-    }
+async fn move_files(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<MoveStep> {
+    tree.capsules.move_step(&context, &input).await
 }

@@ -3,13 +3,13 @@
 use super::{Changed, EntryInput, by_place, on_sys, receive};
 use crate::{
     Metadata, api,
-    entry::Head,
+    entry::{Head, Loaded},
     tree::{Place, Tree},
 };
-use althing_capsules::{Attributes, Change, Upload, attached};
+use althing_capsules::{Attributes, Change, Upload, attached, moves::PlannedMove};
 use althing_operations::{Context, Operation, text, with};
 use althing_protocol::Result;
-use althing_realm::Freshness::Linearizable;
+use althing_realm::Freshness::{Linearizable, Local};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -186,25 +186,27 @@ async fn rename(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<C
     let renames = input.on_conflict == OnConflict::Rename;
     let prepare = || async {
         let to = to.clone();
-        let found = tree.inspect(&from, Linearizable, move |capsules, view, entry| {
-            let to = to.free(view, renames)?;
-            Ok((capsules.reattach(view, &entry.path, &to)?, entry, to))
+        let found = tree.inspect(&from, Linearizable, move |_, view, entry| {
+            Ok((to.free(view, renames)?, entry))
         });
-        let (attached, entry, to) = found.await?;
-        let content = match entry.capsule {
-            Some(_) => tree.capsules.copy(&context, &entry.path, &to, None).await?,
-            None => Change::default().put(&to, entry.content.value.clone()),
+        let (to, entry) = found.await?;
+        let change = match entry.capsule {
+            None => move_value(&tree, &entry, &to).await?,
+            Some(_) => match tree.capsules.plan_move(&context, &entry.path, &to).await? {
+                PlannedMove::Ready(change) => change.and(entry.guard()).expect(&to, Some(0)),
+                PlannedMove::Done(_) => Change::default(),
+            },
         };
-        // Persist the id, since it may have been derived from the old path.
-        let head = entry.head.write(&tree.capsules, &to).await?;
-        let change =
-            entry.guard().and(attached).and(content).and(head).moving_file(&entry.path, &to);
-        let change = change.expect(&to, Some(0)).delete(&entry.path);
-        let file = tree.capsules.begin_move(&context, &entry.path, &to).await?;
-        let change = file.with_companions(change).await?.change;
         Ok((change, (entry.head.id, String::from(to))))
     };
     tree.change(&context, prepare).await.map(Changed::from)
+}
+
+async fn move_value(tree: &Tree, entry: &Loaded, to: &str) -> Result<Change> {
+    let (from, new) = (entry.path.clone(), to.to_owned());
+    let attached = tree.capsules.inspect(Local, move |it, view| it.reattach(view, &from, &new));
+    let change = attached.await?.and(entry.guard()).delete(&entry.path);
+    Ok(change.put(to, entry.content.value.clone()).expect(to, Some(0)))
 }
 
 async fn delete(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Changed> {
@@ -214,9 +216,11 @@ async fn delete(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<
             Ok((attached::removal(view, &entry.path)?, entry))
         });
         let (attached, entry) = found.await?;
-        let removal = entry.guard().and(attached).delete(&entry.path);
-        let change = tree.capsules.as_deletion(&context, &entry.path, removal).await?;
-        Ok((change, (entry.head.id, entry.path)))
+        let removal = match entry.capsule {
+            Some(_) => tree.capsules.remove(&context, &entry.path).await?,
+            None => attached.delete(&entry.path),
+        };
+        Ok((removal.and(entry.guard()), (entry.head.id, entry.path)))
     };
     tree.change(&context, prepare).await.map(Changed::from)
 }

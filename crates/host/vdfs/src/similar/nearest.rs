@@ -7,7 +7,8 @@ use crate::{
     limits::{PAGE_BYTES_MAX, PAGE_LOOKS_MAX, SIMILAR_ENTRIES_MAX},
     mirror::Facts,
 };
-use althing_capsules::{Capsules, FolderPath, json::encode, need};
+use althing_capsules::{Capsules, FolderPath, need};
+use althing_context::json::encode;
 use althing_operations::Context;
 use althing_protocol::{Error, Result, limits::within};
 use althing_realm::{

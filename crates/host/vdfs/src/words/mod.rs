@@ -13,9 +13,9 @@ use crate::{EntryPage, Tree, entry::Loaded, fold, limits::WORDS_BYTES_MAX, walk:
 use althing_capsules::{
     Capsules, Change, FolderPath,
     attached::{self, KEYS_MAX, WORDS},
-    json::encode,
     path,
 };
+use althing_context::json::encode;
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
@@ -75,7 +75,7 @@ impl Words {
         let key = attached::key(&entry.path, WORDS);
         let stored = kv::get(view, &key)?.filter(|stored| stored.modify >= entry.content.create);
         let Some(stored) = stored else { return Ok(None) };
-        let plain = capsules.unseal_value(view, &key, &stored.value)?;
+        let plain = capsules.keyring.unseal_value(view, &key, &stored.value)?;
         // The paper can be read again, so an unknown format only makes it unread.
         let words = plain.and_then(|plain| serde_json::from_slice::<Self>(&plain).ok());
         Ok(words.filter(|words| words.content == entry.hash()))

@@ -8,7 +8,8 @@ use crate::{
     names::Blocks,
     walk::PAGE_ITEMS_DEFAULT,
 };
-use althing_capsules::{Capsules, FolderPath, json::encode, mount, need};
+use althing_capsules::{Capsules, FolderPath, mount, need};
+use althing_context::json::encode;
 use althing_operations::{Context, RequiredGrant};
 use althing_protocol::{Error, Result, limits::within};
 use althing_realm::{

@@ -1,11 +1,15 @@
 //! A model of what the owner wants of files, as `docs/guides/files/photos.md` and `trash.md` state it:
 //!
-//! 1. What I have hidden, others find nowhere: not in a folder, and not in the trash.
-//! 2. What I have hidden, deleted or sorted does not return when I add the same photo again, and I am told.
-//! 3. Any other put stores its file.
-//! 4. Nobody's upload is left out because of what somebody else did, unless a camera folder has had that file.
-//! 5. Unhide puts a file back where it was.
-//! 6. Restoring a folder gives what it held when it was deleted.
+//!  1. What I have hidden, others find nowhere: not in a folder, and not in the trash, in any version.
+//!  2. What I have hidden, deleted or sorted does not return when I add the same photo again, and I am told.
+//!  3. Any other put stores its file.
+//!  4. Nobody's first upload of a photo is left out because of what somebody else did.
+//!  5. Unhide puts a file back where it was, however I have edited or sorted it since.
+//!  6. Restoring a folder gives what it held when it was deleted, and until then it is one entry in the trash.
+//!  7. A file's history follows its renames.
+//!  8. A copy is a file of its own. Hiding it takes nothing from the original.
+//!  9. A copy followed by a delete is a move.
+//! 10. An interrupted step on a folder is finished by running it again.
 
 use althing_capsules::{Announced, Attributes, Capsules, body_of, camera::Delivery};
 use althing_protocol::{Hash, grant::NOBODY};
@@ -17,16 +21,16 @@ use std::{
     sync::Arc,
 };
 
-const ANN: u8 = 2;
-const BEN: u8 = 3;
+pub(super) const ANN: u8 = 2;
+pub(super) const BEN: u8 = 3;
 const ALBUMS: [&str; 3] = ["/photos/", "/photos/lake/", "/photos/lake/boat/"];
 const SEEDS: u8 = 4;
 const STEPS: u8 = 70;
 
 /// A realm in which Ann and Ben share all files but their homes.
-struct House {
-    node: TestNode,
-    capsules: Arc<Capsules>,
+pub(super) struct House {
+    pub(super) node: TestNode,
+    pub(super) capsules: Arc<Capsules>,
 }
 
 fn home(person: u8) -> String {
@@ -34,7 +38,7 @@ fn home(person: u8) -> String {
 }
 
 impl House {
-    async fn start() -> Self {
+    pub(super) async fn start() -> Self {
         let node = TestHost::new(Vec::new()).with_capsules().node().await;
         let capsules = node.storing_capsules().await;
         node.offer(&Tree::new(&capsules), althing_vdfs::operations);
@@ -54,7 +58,7 @@ impl House {
         Self { node, capsules }
     }
 
-    async fn call(&self, person: u8, operation: &str, input: Value) -> Value {
+    pub(super) async fn call(&self, person: u8, operation: &str, input: Value) -> Value {
         let output = self.node.call_as(person, operation, input.clone()).await;
         output.unwrap_or_else(|error| panic!("{operation} {input}: {error}"))
     }
@@ -70,7 +74,7 @@ impl House {
     }
 
     /// Uploads as the page does if `once`, and else as the command line does. Returns whether the file was stored.
-    async fn put(&self, person: u8, path: &str, content: &str, once: bool) -> bool {
+    pub(super) async fn put(&self, person: u8, path: &str, content: &str, once: bool) -> bool {
         let (capsules, context) = (&self.capsules, context(&self.node.realm, person));
         let body = body_of(content.into());
         let received =
@@ -92,8 +96,14 @@ impl House {
             .collect()
     }
 
-    async fn paths(&self, person: u8) -> Vec<String> {
+    pub(super) async fn paths(&self, person: u8) -> Vec<String> {
         self.files(person).await.into_keys().collect()
+    }
+
+    /// The paths of the versions that `person` sees in the trash.
+    pub(super) async fn trash(&self, person: u8) -> Vec<String> {
+        let list = self.call(person, "query:trash.list.v1", json!({"limit": 1_000})).await;
+        list["versions"].as_array().unwrap().iter().map(|it| text(&it["path"])).collect()
     }
 }
 
@@ -310,10 +320,15 @@ async fn restoring_a_folder_gives_what_it_held_even_if_its_deletion_was_interrup
     house.in_steps(BEN, "action:folder.remove.v1", office.clone()).await;
     assert_eq!(house.paths(ANN).await, [""; 0]);
 
+    let entries = house.call(ANN, "query:trash.list.v1", json!({"by_folder": true})).await;
+    assert_eq!(entries["versions"], json!([]));
+    assert_eq!(entries["folders"][0]["path"], "/office/");
+    assert_eq!(entries["folders"][0]["files"], held.len());
+
     house.in_steps(ANN, "action:trash.undelete.v1", office).await;
     assert_eq!(house.paths(ANN).await, held);
     house.in_steps(ANN, "action:trash.undelete.v1", json!({"path": "/office", "all": true})).await;
-    assert_eq!(house.paths(ANN).await.len(), held.len() + 2);
+    assert_eq!(house.paths(ANN).await.len(), held.len() + 1);
 }
 
 #[tokio::test]
@@ -328,4 +343,170 @@ async fn deleting_a_folder_keeps_newer_files_and_other_peoples_private_ones() {
     let step = house.call(ANN, "action:folder.remove.v1", input).await;
     assert_eq!(step["failures"][0]["path"], "/home/new");
     assert_eq!(house.paths(BEN).await, [diary.as_str(), "/home/new"]);
+}
+
+/// A document in the model of histories.
+#[derive(Default)]
+struct Document {
+    /// How many earlier versions the trash has.
+    versions: usize,
+    is_hidden: bool,
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_history_follows_its_file_through_renames_saves_and_copies_until_it_is_hidden() {
+    for seed in 0..SEEDS {
+        let (house, mut documents) = (House::start().await, BTreeMap::<String, Document>::new());
+        for step in 0..STEPS {
+            let [verb, which, album, ..] = Hash::of(&[seed, step]).0;
+            let fresh = format!("{}{step}.txt", ALBUMS[usize::from(album) % ALBUMS.len()]);
+            let shared = Vec::from_iter(documents.iter().filter(|(_, it)| !it.is_hidden));
+            let Some(path) = shared.get(usize::from(which) % 4).map(|(path, _)| (*path).clone())
+            else {
+                house.put(BEN, &fresh, &fresh, false).await;
+                documents.insert(fresh, Document::default());
+                continue;
+            };
+            let mut document = documents.remove(&path).unwrap();
+            let route = json!({"from": path, "to": fresh});
+            match verb % 8 {
+                0 => {
+                    house.call(ANN, "action:vdfs.hide.v1", json!({"path": path})).await;
+                    document.is_hidden = true;
+                }
+                1 | 2 => {
+                    let operation = ["action:capsule.move.v1", "action:vdfs.move_files.v1"];
+                    house.call(BEN, operation[usize::from(verb % 2)], route).await;
+                    documents.insert(fresh, document);
+                    continue;
+                }
+                3 => {
+                    house.call(BEN, "action:capsule.copy.v1", route).await;
+                    // While two files have the same capsule, whoever reads one may see its versions.
+                    house.put(BEN, &fresh, &format!("copy {step}"), false).await;
+                    house.put(BEN, &path, &fresh, false).await;
+                    document.versions += 1;
+                    documents.insert(fresh, Document { versions: 1, is_hidden: false });
+                }
+                4 => {
+                    house.put(BEN, &fresh, &fresh, false).await;
+                    house
+                        .call(BEN, "action:capsule.move.v1", json!({"from": fresh, "to": path}))
+                        .await;
+                    document.versions += 1;
+                }
+                verb => {
+                    if verb == 5 {
+                        house.call(BEN, "action:capsule.remove.v1", json!({"path": path})).await;
+                    }
+                    house.put(BEN, &path, &fresh, false).await;
+                    document.versions += 1;
+                }
+            }
+            documents.insert(path, document);
+            // Several steps may reach the trash together.
+            if album % 3 == 0 {
+                let shared = documents.iter().filter(|(_, it)| !it.is_hidden);
+                let expected = shared.flat_map(|(path, it)| vec![path.clone(); it.versions]);
+                assert_eq!(house.trash(BEN).await, Vec::from_iter(expected), "{seed} {step}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_file_that_was_renamed_by_a_copy_and_a_delete_is_hidden_with_its_drafts() {
+    let house = House::start().await;
+    for content in ["uncropped", "cropped"] {
+        house.put(BEN, "/a.jpg", content, false).await;
+    }
+    house.call(BEN, "action:capsule.copy.v1", json!({"from": "/a.jpg", "to": "/b.jpg"})).await;
+    house.call(BEN, "action:capsule.remove.v1", json!({"path": "/a.jpg"})).await;
+    house.put(BEN, "/b.jpg", "retouched", false).await;
+    assert_eq!(house.trash(BEN).await, ["/a.jpg", "/a.jpg", "/b.jpg"]);
+    let hidden =
+        house.call(ANN, "action:vdfs.hide.v1", json!({"path": "/b.jpg"})).await["to"].take();
+    assert_eq!(house.trash(BEN).await, [""; 0]);
+
+    house.put(ANN, &text(&hidden), "edited while hidden", false).await;
+    house.call(ANN, "action:vdfs.unhide.v1", json!({"path": hidden})).await;
+    assert_eq!(house.paths(BEN).await, ["/b.jpg"]);
+    assert_eq!(house.trash(BEN).await, [""; 0]);
+}
+
+#[tokio::test]
+async fn hiding_a_folder_hides_what_was_deleted_in_it() {
+    let house = House::start().await;
+    for path in ["/other.jpg", "/trip/a.jpg", "/trip/blurred.jpg"] {
+        house.put(ANN, path, path, false).await;
+    }
+    for path in ["/other.jpg", "/trip/blurred.jpg"] {
+        house.call(ANN, "action:capsule.remove.v1", json!({"path": path})).await;
+    }
+    house.in_steps(ANN, "action:vdfs.hide.v1", json!({"path": "/trip/"})).await;
+    assert_eq!(house.trash(BEN).await, ["/other.jpg"]);
+    assert_eq!(house.trash(ANN).await, ["/other.jpg", "/trip/blurred.jpg"]);
+}
+
+#[tokio::test]
+async fn a_camera_folder_leaves_a_deleted_photo_out_only_for_its_sender_and_its_deleter() {
+    let house = House::start().await;
+    house.call(ANN, "action:camera.add.v1", json!({"folder": "/photos"})).await;
+    house.put(OWNER, "/photos/a.jpg", "party", false).await;
+    house.call(ANN, "action:capsule.remove.v1", json!({"path": "/photos/a.jpg"})).await;
+    for (person, is_stored) in [(OWNER, false), (ANN, false), (BEN, true)] {
+        assert_eq!(house.put(person, "/photos/b.jpg", "party", false).await, is_stored, "{person}");
+    }
+}
+
+#[tokio::test]
+async fn copying_a_folder_goes_in_steps_and_leaves_out_other_peoples_private_files() {
+    let house = House::start().await;
+    house.put(BEN, &format!("{}/diary", home(BEN)), "private", false).await;
+    let names = Vec::from_iter((100..250).map(|number| format!("shared/{number}")));
+    for name in &names {
+        house.put(OWNER, &format!("/home/{name}"), name, false).await;
+    }
+    let input = json!({"from": "/home", "to": "/copy"});
+    let first = house.call(ANN, "action:folder.copy.v1", input.clone()).await;
+    assert!((1..names.len()).contains(&first["paths"].as_array().unwrap().len()));
+    house.in_steps(ANN, "action:folder.copy.v1", input).await;
+    let copies = house.paths(ANN).await.into_iter().filter(|path| path.starts_with("/copy/"));
+    assert!(copies.eq(names.iter().map(|name| format!("/copy/{name}"))));
+    assert_eq!(house.trash(ANN).await, [""; 0]);
+}
+
+#[tokio::test]
+async fn copying_a_folder_keeps_a_replaced_version_whose_content_it_also_copies() {
+    let house = House::start().await;
+    let input = json!({"from": "/a", "to": "/b"});
+    house.put(ANN, "/a/report", "first", false).await;
+    house.in_steps(ANN, "action:folder.copy.v1", input.clone()).await;
+    house.call(ANN, "action:capsule.move.v1", json!({"from": "/a/report", "to": "/a/old"})).await;
+    house.put(ANN, "/a/report", "second", false).await;
+    house.in_steps(ANN, "action:folder.copy.v1", input).await;
+    assert_eq!(house.trash(ANN).await, ["/b/report"]);
+}
+
+#[tokio::test]
+async fn the_original_of_an_edited_photo_does_not_return_once_that_is_hidden() {
+    let house = House::start().await;
+    for content in ["original", "cropped", "retouched"] {
+        house.put(ANN, "/a.jpg", content, false).await;
+    }
+    house.call(ANN, "action:capsule.move.v1", json!({"from": "/a.jpg", "to": "/b.jpg"})).await;
+    house.call(ANN, "action:vdfs.hide.v1", json!({"path": "/b.jpg"})).await;
+    assert!(!house.put(ANN, "/a.jpg", "original", true).await);
+    assert!(house.put(BEN, "/a.jpg", "original", true).await);
+}
+
+#[tokio::test]
+async fn deleting_a_hidden_photo_that_came_back_under_another_name_hides_it_again() {
+    let house = House::start().await;
+    house.put(ANN, "/a.jpg", "secret", false).await;
+    house.call(ANN, "action:vdfs.hide.v1", json!({"path": "/a.jpg"})).await;
+    assert_eq!(house.trash(BEN).await, [""; 0]);
+    house.put(ANN, "/b.jpg", "secret", false).await;
+    house.call(ANN, "action:capsule.remove.v1", json!({"path": "/b.jpg"})).await;
+    assert_eq!(house.trash(BEN).await, [""; 0]);
 }

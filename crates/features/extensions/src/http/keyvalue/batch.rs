@@ -5,8 +5,8 @@ use super::{
     layout::{self, ItemName, SealedItem},
 };
 use crate::{api::AppDataUsage, record::encode};
-use althing_capsules::Sealer;
 use althing_context::Transaction;
+use althing_keys::Sealer;
 use althing_protocol::{
     Error, Result,
     limits::{INSTRUCTION_BYTES_MAX, TXN_OPS_MAX},

@@ -16,7 +16,7 @@ use crate::{
     api::AppDataUsage,
     record::{decode, encode},
 };
-use althing_capsules::Sealer;
+use althing_keys::Sealer;
 use althing_protocol::{Error, NODE_ROLE, Result, SYS, v1};
 use althing_realm::{View, kv};
 use data_encoding::HEXLOWER;
@@ -227,9 +227,9 @@ mod tests {
     async fn sealer() -> Sealer {
         let node = TestHost::new(Vec::new()).with_capsules().node().await;
         let capsules = node.capsules();
-        capsules.provide_keys().await.unwrap();
+        capsules.keyring.provide_keys().await.unwrap();
         let view = node.realm.local_view();
-        capsules.sealer(&view).unwrap()
+        capsules.keyring.sealer(&view).unwrap()
     }
 
     #[tokio::test]

@@ -6,8 +6,9 @@ use super::{
     layout::{self, Bucket, KeyPage},
     writer::{TOPIC, WriteCall, Writer},
 };
-use althing_capsules::{Capsules, Sealer};
+use althing_capsules::Capsules;
 use althing_context::NodeContext;
+use althing_keys::Sealer;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness::Linearizable, View};
 use std::sync::Arc;
@@ -91,7 +92,7 @@ impl Storage {
         work: impl FnOnce(&View, &Sealer) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         let capsules = Arc::clone(&self.capsules);
-        self.node.read(Linearizable, move |view| work(view, &capsules.sealer(view)?)).await
+        self.node.read(Linearizable, move |view| work(view, &capsules.keyring.sealer(view)?)).await
     }
 
     /// Makes `writes` in order, in as many transactions as they need.
@@ -142,7 +143,7 @@ mod tests {
             Arc::clone(&extensions.storage)
         };
         let members: Vec<_> = nodes.iter().map(storage).collect();
-        members[0].capsules.provide_keys().await.unwrap();
+        members[0].capsules.keyring.provide_keys().await.unwrap();
         (nodes, members)
     }
 

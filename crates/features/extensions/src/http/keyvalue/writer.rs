@@ -131,7 +131,7 @@ impl Writer {
             let capsules = Arc::clone(&self.capsules);
             let view = self.node.realm.view(read).await?;
             let plan = move || -> Result<_> {
-                let mut batch = Batch::new(&view, capsules.sealer(&view)?, &app)?;
+                let mut batch = Batch::new(&view, capsules.keyring.sealer(&view)?, &app)?;
                 let results: Vec<_> = calls.iter().map(|writes| batch.add(writes)).collect();
                 Ok((results, batch.finish().map(|transaction| sys::txn(&transaction.message()))))
             };

@@ -14,7 +14,8 @@ mod plan;
 mod tests;
 
 use super::{Capacity, Census, Maintenance, Rooms, census::Shape, repair_backlog::RepairBacklog};
-use crate::{Change, limits::COPIES_MAX, placement::Decisions, records::Records, wire::Question};
+use crate::{Change, placement::Decisions, records::Records};
+use althing_chunks::{limits::COPIES_MAX, wire::Question};
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv};
 use futures::FutureExt;

@@ -2,10 +2,11 @@
 
 use crate::{
     Layout,
-    limits::{COPIES_MAX, COPIES_MIN},
+    limits::COPIES_MIN,
     maintenance::{Rooms, census::Shape},
     placement::Rank,
 };
+use althing_chunks::limits::COPIES_MAX;
 use uuid::Uuid;
 
 /// State shared by all placement decisions in a pass.

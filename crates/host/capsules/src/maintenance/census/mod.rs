@@ -12,13 +12,11 @@ use super::{
     queue::Queue,
     row::{Fault, Source},
 };
-use crate::{
-    Layout,
-    limits::{COPIES_MAX, COPIES_MIN},
-    packed::{Number, Numbering, PackedMap, packed_fields},
-    placement::Placed,
-    record::Record,
-    trash::Position,
+use crate::{Layout, limits::COPIES_MIN, placement::Placed, record::Record, trash::Position};
+use althing_chunks::{
+    limits::COPIES_MAX,
+    packed::{Number, Numbering, PackedMap},
+    packed_fields,
 };
 use althing_protocol::{Hash, is_prefix};
 use name::{Folders, ShortName};

@@ -1,11 +1,11 @@
 //! References to capsules (paths, holds and trash entries), and their compact encoding.
 
-use crate::{
-    json,
-    packed::{Number, Numbering, Packed, packed_fields},
-    records::Path,
-    trash::Position,
+use crate::{records::Path, trash::Position};
+use althing_chunks::{
+    packed::{Number, Numbering, Packed},
+    packed_fields,
 };
+use althing_context::json;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 

@@ -1,5 +1,6 @@
 use super::*;
-use crate::{chunk::Link, record::Details, trash::VERSIONS};
+use crate::{record::Details, trash::VERSIONS};
+use althing_chunks::chunk::Link;
 
 fn record(id: Uuid, size: u64) -> Record {
     let link = Link { name: Hash::default(), print: None, size, is_list: false };
@@ -77,6 +78,6 @@ fn name_index_matches_a_reference_set() {
     }
     all(&plain).into_iter().for_each(|(id, name)| census.remove(id, name));
     (0..4).for_each(|capsule| census.set_row(Uuid::from_u64_pair(0, capsule), None));
-    assert!(census.is_empty() && census.further_names.len() == 0);
+    assert!(census.is_empty() && census.further_names.is_empty());
     assert_eq!((census.folders.0.len(), census.shapes.len(), census.rows), (0, 0, 0));
 }

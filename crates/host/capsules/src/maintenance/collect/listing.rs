@@ -4,7 +4,8 @@
 //! filter does not affect safety.
 
 use super::Collector;
-use crate::{maintenance::known::each_record, packed::PackedMap, store::Part};
+use crate::maintenance::known::each_record;
+use althing_chunks::{Part, packed::PackedMap};
 use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, View};
 use std::hash::{BuildHasher, RandomState};

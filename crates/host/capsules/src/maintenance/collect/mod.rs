@@ -10,15 +10,9 @@ pub(super) mod witness;
 
 use super::{known::each_record, surplus::Surplus};
 use crate::{
-    Options,
-    chunk::Link,
-    derive::Results,
-    path::UNSALVAGED,
-    record::Record,
-    records::Records,
-    store::{Placement, Store},
-    trash::Trash,
+    Options, derive::Results, path::UNSALVAGED, record::Record, records::Records, trash::Trash,
 };
+use althing_chunks::{Placement, Store, chunk::Link};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, View, kv};
 use listing::{Listing, Stored};

@@ -3,10 +3,12 @@
 
 use super::Collector;
 use crate::{
-    chunk::{Link, unpack_list},
     maintenance::known::each_record,
-    store::{Disk, Held, Part},
     trash::{Position, Snapshots, record},
+};
+use althing_chunks::{
+    Disk, Held, Part,
+    chunk::{Link, unpack_list},
 };
 use althing_protocol::{Hash, Result};
 use althing_realm::View;

@@ -8,7 +8,9 @@
 //! its return, and rebuilds its fingerprints from later states. GC only deletes if it read the records before that
 //! return.
 
-use crate::{Change, json, path::NODES, records::Records, store::Ledger, tasks::STATE_LOOKUPS};
+use crate::{Change, path::NODES, records::Records};
+use althing_chunks::Ledger;
+use althing_context::{json, threads::STATE_LOOKUPS};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, Realm, View, blocking, kv, now_us};
 use std::sync::Arc;

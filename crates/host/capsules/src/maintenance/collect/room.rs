@@ -1,9 +1,9 @@
 //! Frees space for a put that would otherwise fail. This is the only case in which low space evicts trash.
 
 use super::Collector;
-use crate::{
-    store::{Reclaim, Shortage},
-    trash::Position,
+use crate::trash::Position;
+use althing_chunks::{
+    Reclaim, Shortage,
     wire::{Question, Request},
 };
 use althing_protocol::{Error, Result};

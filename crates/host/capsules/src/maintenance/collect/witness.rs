@@ -4,10 +4,10 @@
 //! between.
 
 use super::Collector;
-use crate::{
+use crate::maintenance::saved;
+use althing_chunks::{
+    Held, Store, Witness,
     chunk::Link,
-    maintenance::saved,
-    store::{Held, Store, Witness},
     wire::{Line, Request},
 };
 use althing_protocol::{Error, Hash, Result};

@@ -13,11 +13,8 @@ use super::{
     queue::Ticket,
     surplus::Surplus,
 };
-use crate::{
-    chunk::Link,
-    records::Records,
-    store::{Part, Store, Throttle},
-};
+use crate::records::Records;
+use althing_chunks::{Part, Store, Throttle, chunk::Link};
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use futures::{StreamExt, TryStreamExt, stream};

@@ -4,12 +4,10 @@
 
 use super::Repair;
 use crate::{
-    chunk::Link,
-    layout::Form,
     maintenance::{Census, known::each_record, queue::Mark},
     record::Record,
-    store::Disk,
 };
+use althing_chunks::{Disk, chunk::Link, layout::Form};
 use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, View};
 use std::sync::Arc;

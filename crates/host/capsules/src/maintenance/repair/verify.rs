@@ -4,9 +4,8 @@ use super::{Repair, Survey};
 use crate::{
     limits::PATHS_SHOWN_MAX,
     maintenance::{Pace, known::Known},
-    packed::PackedMap,
-    store::Part,
 };
+use althing_chunks::{Part, packed::PackedMap};
 use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;

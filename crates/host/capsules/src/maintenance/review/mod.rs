@@ -12,12 +12,13 @@ use super::{
     step::Situation,
 };
 use crate::{
-    Change, Layout, Rule, json,
+    Change, Layout, Rule,
     path::POLICIES,
     placement::{CapsuleFacts, Decisions, Draw, Facts, NodeFacts, Placed, Recorded},
     records::Records,
-    store::Store,
 };
+use althing_chunks::Store;
+use althing_context::json;
 use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, View, kv, now_us};
 use althing_transforms::Placement;

@@ -7,8 +7,8 @@ use crate::{
         known::{Known, PAGE_CAPSULES},
     },
     records::Records,
-    wire::Question,
 };
+use althing_chunks::wire::Question;
 use althing_protocol::Result;
 use althing_realm::Freshness;
 use futures::FutureExt;

@@ -10,7 +10,7 @@ use crate::{
     record::Record,
     records::Records,
     saves::SAVE_US_MAX,
-    trash::{Version, tidied},
+    trash::{Disposable, Version, tidied},
 };
 use althing_chunks::packed_fields;
 use althing_protocol::Hash;
@@ -198,8 +198,12 @@ impl Records {
         }
         let deleted = self.deletions.at(path)?;
         let Predecessor { identity, capsule } = &deleted;
-        // It may have been restored and moved, or its deletion may have completed a move.
-        let goes_on = |it: &Found| it.file() == identity.file || it.record.details.id == *capsule;
+        // It may have been restored and moved, or its deletion may have completed a move. An editor's backup is neither.
+        let is_backup =
+            |it: &Found| matches!(it.record.details.disposable, Some(Disposable::Duplicate { .. }));
+        let goes_on = |it: &Found| {
+            it.file() == identity.file || (it.record.details.id == *capsule && !is_backup(it))
+        };
         (!self.descendants(view, identity.file).iter().any(goes_on)).then_some(deleted)
     }
 }

@@ -95,6 +95,7 @@ impl Capsules {
         }
         let source = self.open(context, from, true).await?;
         let removal = self.unlink(context, from).await?.expect(from, Some(source.revision));
+        self.records.deletions.note(&source);
         let until_us = self.realm.log_time_us().saturating_add(SAVE_US_MAX);
         let mark = Disposable::Duplicate { path: to.clone(), until_us };
         let copy = self.copy_of(context, source, to, None).await?;

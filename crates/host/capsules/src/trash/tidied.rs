@@ -1,7 +1,7 @@
 //! Remembers which photos each person has hidden, deleted or moved, so that adding them again does not undo that.
 //!
-//! A photo is known by its content, whatever its name. So are a hidden photo's sidecars, and its state before edits. Only the person's own steps count, so nobody's upload is left out
-//! because of what somebody else did.
+//! A photo is known by its content, whatever its name. So are a hidden photo's sidecars, and its state before edits. Only
+//! the person's own steps count, so nobody's upload is left out because of what somebody else did.
 
 use crate::{
     Capsules, Change, access::may, camera::is_transient, moves::late, record::Record, sealed,

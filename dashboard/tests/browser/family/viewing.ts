@@ -152,7 +152,7 @@ export function viewing(family: Family): void {
     await trash.getByText("Left 1 file in the trash").waitFor();
     assert.deepEqual(await family.tree("/apart/"), []);
     await trash.getByRole("button", { name: "Restore", exact: true }).click();
-    await trash.getByText("Others now see /apart/a.jpg").waitFor();
+    await trash.getByText("Others now see /apart/best/a.jpg").waitFor();
     await checkPage(trash);
   });
 

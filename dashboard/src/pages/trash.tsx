@@ -32,7 +32,11 @@ export function TrashPage({ folder }: { folder: string }) {
   const [progress, setProgress] = useState("");
   // The folder whose restore has left earlier files out.
   const [earlier, setEarlier] = useState<string | null>(null);
-  const run = async ({ operation, did, left }: typeof UNDELETE | typeof EMPTY, path = folder, all = false) => {
+  const run = async (
+    { operation, did, left }: typeof UNDELETE | typeof EMPTY,
+    path = folder,
+    all = false,
+  ) => {
     setEarlier(null);
     setAsking(false);
     setProgress("");

@@ -1,6 +1,7 @@
 //! Tests entries, metadata and sidecars, and their interaction with `kv`, on an in-process realm.
 #![allow(clippy::unwrap_used, missing_docs)]
 
+mod house;
 mod migration;
 mod rules;
 mod search;

@@ -1,7 +1,7 @@
 //! Tests that the versions of release 0.1.2 become the history of their files. The archives in `verify/corpus/releases/`
 //! cover its ties, and what it had hidden.
 
-use super::rules::{ANN, BEN, House};
+use super::house::{ANN, BEN, House};
 use althing_capsules::Change;
 use althing_operations::text::encode_base64;
 use althing_protocol::capsules::clear_part;

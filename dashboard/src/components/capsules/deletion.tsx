@@ -34,7 +34,8 @@ export function useDeletion(onRestored: (photo: Photo) => void) {
   };
   const undo = async (photo: Photo) => {
     for (const { path, id } of filesOf(photo)) {
-      const done = await send("action:trash.undelete.v1", { path, version: id });
+      // It was in view a moment ago, even if somebody has a private copy.
+      const done = await send("action:trash.undelete.v1", { path, version: id, widen: true });
       if (done === null) return;
       if (done.capsules === 0) return setLost(true);
     }

@@ -34,7 +34,6 @@ interface Props {
 /** The versions of a file or folder that are in the trash. */
 export function Versions({ path, exact = false, children, showFolder }: Props) {
   const [after, setAfter] = useState<string | null>(null);
-  const [exposed, setExposed] = useState<string | null>(null);
   // The replaced version takes the row of the restored one, so a second click would undo the first.
   const [swapped, setSwapped] = useState<string | null>(null);
   const { value, error } = useAnswer("query:trash.list.v1", {
@@ -50,11 +49,6 @@ export function Versions({ path, exact = false, children, showFolder }: Props) {
   return (
     <>
       {!exact && <Problem error={error} />}
-      {exposed !== null && (
-        <p class="attention" role="alert">
-          Others now see <a href={to.capsule(exposed)}>{plain(exposed)}</a>, which had been hidden.
-        </p>
-      )}
       {swapped !== null && (
         <p role="status">
           The earlier version of {plain(nameIn(swapped))} is back.{" "}
@@ -77,7 +71,6 @@ export function Versions({ path, exact = false, children, showFolder }: Props) {
             version={version}
             shown={exact ? folderOf(path) : path}
             isOffered={version.path !== swapped}
-            onExposed={setExposed}
             onSwapped={setSwapped}
           />
         ))}
@@ -92,18 +85,19 @@ interface ItemProps {
   /** The folder whose trash the list shows. */
   shown: string;
   isOffered: boolean;
-  onExposed: (path: string) => void;
   /** The version has taken the place of another. */
   onSwapped: (path: string) => void;
 }
 
-function Item({ version, shown, isOffered, onExposed, onSwapped }: ItemProps) {
+function Item({ version, shown, isOffered, onSwapped }: ItemProps) {
   const { path, id, size: bytes, deleted_us, until_us, replaced } = version;
-  const { sending, send } = useSender<typeof UNDELETE>(({ exposed }) => {
-    if (exposed?.includes(path)) onExposed(path);
-    if (replaced) onSwapped(path);
+  const [isHidden, setHidden] = useState(false);
+  const { sending, send } = useSender<typeof UNDELETE>(({ capsules, hidden = 0 }) => {
+    setHidden(hidden > 0);
+    if (replaced && capsules > 0) onSwapped(path);
   });
-  const restore = () => send(UNDELETE, { path, version: id, replace: replaced });
+  const restore = (widen: boolean) =>
+    send(UNDELETE, { path, version: id, replace: replaced, widen });
   const kind = kindOf({ path });
   return (
     <li>
@@ -126,13 +120,21 @@ function Item({ version, shown, isOffered, onExposed, onSwapped }: ItemProps) {
             Trash of {plain(subfolderOf(shown, path))}
           </a>
         )}
+        {isHidden && (
+          <p class="attention" role="alert">
+            This file has been hidden. Others would see it again in {plain(folderOf(path))}.{" "}
+            <button type="button" class="quiet" onClick={() => restore(true)}>
+              Restore it anyway
+            </button>
+          </p>
+        )}
         <Failure sending={sending} />
       </div>
       <Allowed to="put" at={path}>
         <button
           type="button"
           disabled={!isOffered || sending.state === "waiting"}
-          onClick={restore}
+          onClick={() => restore(false)}
         >
           {replaced ? "Restore this version" : "Restore"}
         </button>

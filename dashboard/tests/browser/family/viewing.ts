@@ -152,8 +152,12 @@ export function viewing(family: Family): void {
     await trash.getByText("Left 1 file in the trash").waitFor();
     assert.deepEqual(await family.tree("/apart/"), []);
     await trash.getByRole("button", { name: "Restore", exact: true }).click();
-    await trash.getByText("Others now see /apart/best/a.jpg").waitFor();
+    await trash.getByText("Others would see it again in /apart/best/").waitFor();
     await checkPage(trash);
+    assert.deepEqual(await family.tree("/apart/"), []);
+    await press(trash, "Restore it anyway");
+    await trash.getByText("The trash is empty").waitFor();
+    assert.deepEqual(await family.tree("/apart/"), ["/apart/best/a.jpg"]);
   });
 
   test("an unrelated write fetches no tiles", async (t) => {

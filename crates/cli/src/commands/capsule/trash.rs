@@ -37,7 +37,7 @@ pub(crate) struct Undelete {
     /// Also undo overwrites; the current versions go to the trash
     #[arg(long)]
     replace: bool,
-    /// For a folder, also bring back the files that have become private; its readers then see them again
+    /// Also bring back the files that have become private; others then see them again
     #[arg(long)]
     widen: bool,
     /// For a folder, also bring back what it had lost before it was deleted
@@ -149,7 +149,7 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
     let left_out = left_out(&done);
     if done.capsules > 0 {
         return context.out.show(&done, || {
-            Vec::from_iter(restored(&done).into_iter().chain(left_out)).join("\n")
+            Vec::from_iter([restored(&done)].into_iter().chain(left_out)).join("\n")
         });
     }
     if !left_out.is_empty() {
@@ -159,25 +159,15 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
         "{path}: there is nothing here to bring back; see `althing file list --deleted`. An older file may be \
          in a snapshot (--snapshot) or in a backup (`althing restore --path`). If it was deleted before \
          you got access, only an owner can see it. If it is in a private folder now, only the holders can. If \
-         the file that replaced it was hidden, an owner can bring it back by its full path"
+         the file that replaced it was hidden, an owner can bring it back by its full path, with --widen"
     ))
     .into())
 }
 
 /// Describes the files that an undelete has brought back.
-fn restored(done: &TrashStep) -> Vec<String> {
+fn restored(done: &TrashStep) -> String {
     let count = counted(done.capsules, "file");
-    let paths = named(&done.paths, done.capsules);
-    let mut lines = vec![format!("brought back {count}, {}{paths}", size(done.bytes))];
-    let exposed = done.exposed.len() as u64;
-    if exposed > 0 {
-        lines.push(format!(
-            "others now see {} that had been hidden; to hide such a file again, move it to a private folder{}",
-            counted(exposed, "file"),
-            named(&done.exposed, exposed)
-        ));
-    }
-    lines
+    format!("brought back {count}, {}{}", size(done.bytes), named(&done.paths, done.capsules))
 }
 
 /// Describes the files that an undelete has left out, by reason.
@@ -297,7 +287,6 @@ async fn steps<I: Serialize + JsonSchema>(
         sum.hidden += step.hidden;
         sum.earlier += step.earlier;
         sum.hidden_paths.extend(step.hidden_paths);
-        sum.exposed.extend(step.exposed);
         sum.spared.extend(step.spared);
         sum.earlier_paths.extend(step.earlier_paths);
         let Some(next) = step.next else { return Ok(sum) };

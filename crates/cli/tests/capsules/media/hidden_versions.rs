@@ -22,7 +22,7 @@ fn earlier_versions_are_hidden_by_a_move_but_not_by_a_private_copy() {
     assert_eq!(house.paths("/nas/"), ["/nas/renamed.jpg"]);
     assert_eq!(house.bytes("file get /nas/renamed.jpg"), b"uncropped");
     assert!(house.says("file empty-trash /nas --yes --json").contains("/home/ann"));
-    house.says(&format!("{ANN} file undelete /nas/hidden.jpg"));
+    house.says(&format!("{ANN} file undelete /nas/hidden.jpg --widen"));
     assert_eq!(house.bytes("file get /nas/hidden.jpg"), b"uncropped");
 }
 
@@ -41,8 +41,8 @@ fn restoring_a_folder_leaves_out_what_its_holder_has_hidden() {
     assert_eq!(house.paths("/nas/"), ["/nas/lost.jpg"]);
     house.ends(&format!("{ANN} file undelete /nas"), 5, "add --widen\n  /nas/copied.jpg");
     house.ends("file undelete /nas --widen", 3, "nothing here to bring back");
-    house.ends(&format!("{ANN} file undelete /nas/copied.jpg"), 0, "others now see 1 file");
-    house.ends(&format!("{ANN} file undelete /nas --widen"), 0, "others now see 2 files");
+    house.ends(&format!("{ANN} file undelete /nas/copied.jpg"), 5, "add --widen");
+    house.ends(&format!("{ANN} file undelete /nas --widen"), 0, "brought back 3 files");
 }
 
 #[test]
@@ -100,12 +100,13 @@ fn owner_restores_a_file_whose_replacement_was_hidden() {
         house.says(&format!("{ANN} file mv {path} /home/ann/"));
         for refused in [
             format!("{ANN} file empty-trash {path} --yes"),
-            format!("--token-file ben.token file undelete {path}"),
-            "file undelete /nas".to_owned(),
+            format!("--token-file ben.token file undelete {path} --widen"),
+            format!("file undelete {path}"),
+            "file undelete /nas --widen".to_owned(),
         ] {
             assert_ne!(house.user.run_with(&words(&refused), b"").code, 0, "{refused}");
         }
-        house.says(&format!("file undelete {path}"));
+        house.says(&format!("file undelete {path} --widen"));
         assert_eq!(house.bytes(&format!("file get {path}")), name.as_bytes());
     }
 }
@@ -135,7 +136,7 @@ fn versions_under_an_older_name_are_found_across_gaps() {
         assert!(house.says("file list --deleted").contains(&folder), "{history:?}");
         house.says(&format!("{ANN} file mv {folder}b /home/ann/{number}"));
         assert!(!house.says("file list --deleted").contains(&folder), "{history:?}");
-        house.says(&format!("file undelete {folder}a"));
+        house.says(&format!("file undelete {folder}a --widen"));
         assert_eq!(house.paths(&folder), [format!("{folder}a")]);
     }
 }
@@ -160,7 +161,7 @@ fn deleted_companions_are_hidden_with_their_photo() {
     let shared = ["a.jpg", "a.jpg.json", "a.png", "a.xmp", "b.xmp"];
     assert_eq!(house.paths("/"), shared.map(|name| format!("/nas/{name}")));
     assert_eq!(house.bytes("file get /nas/a.xmp"), b"of another photo");
-    house.says("file undelete /nas/a.dng");
+    house.says("file undelete /nas/a.dng --widen");
     house.says(&format!("{ANN} file undelete /trip --widen"));
     assert_eq!(house.bytes("file get /trip/@eaDir/b.jpg/XL.jpg"), b"preview");
 }

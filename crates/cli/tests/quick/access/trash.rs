@@ -194,8 +194,9 @@ fn only_owners_can_restore_a_private_file_from_a_snapshot_and_move_warns_of_it()
     let moved = home.run("as ann file mv /album/x /home/ann/");
     assert!(moved.code == 0 && moved.err.contains("snapshot monday of /album"), "{moved:?}");
     home.refuses("as ben file undelete /album --snapshot monday", NOTHING);
-    let restored = home.does("file undelete /album --snapshot monday");
-    assert!(restored.contains("others now see 1 file that had been hidden"), "{restored}");
+    home.refuses("file undelete /album --snapshot monday", "add --widen");
+    let restored = home.does("file undelete /album --snapshot monday --widen");
+    assert!(restored.contains("brought back 1 file"), "{restored}");
 }
 
 #[test]

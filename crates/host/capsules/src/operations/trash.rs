@@ -213,9 +213,6 @@ pub struct TrashStep {
     /// Files that were not restored because they had left the folder before it was deleted. `all` restores them too.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub earlier: u64,
-    /// Those of `paths` whose files had become private, and that others now see again.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub exposed: Vec<String>,
     /// The first 100 private folders skipped because the caller may not read them. To empty one, pass its path
     /// explicitly.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -244,7 +241,7 @@ pub struct UndeleteInput {
     /// Overwrite existing values. Overwritten files are moved to the trash.
     #[serde(default)]
     pub replace: bool,
-    /// For a folder, also restore the files that have become private, so that its readers see them again.
+    /// Also restore the files that have become private, so that the readers of their old paths see them again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub widen: bool,
     /// For a folder, also restore what it had lost before it was deleted, and the old versions of renamed files.
@@ -290,7 +287,6 @@ async fn undelete(
         hidden: plan.hidden.len() as u64,
         hidden_paths: plan.hidden.into_iter().take(PATHS_SHOWN_MAX).collect(),
         earlier: plan.earlier,
-        exposed: plan.exposed,
         spared: BTreeSet::new(),
         earlier_paths: BTreeSet::new(),
         next: plan.next,

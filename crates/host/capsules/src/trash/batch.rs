@@ -95,13 +95,19 @@ impl<'a> Batch<'a> {
     /// If `entry` hid or moved the file, does the same to its earlier versions.
     fn follow_file(&mut self, entry: &Entry, record: &Record, last: &Version) -> Result<Progress> {
         match (entry.hidden_at(record)?, entry.moved_to(last)) {
-            (Some(to), _) => self.hide_past(record, last, &to),
+            (Some(to), _) => self.hide_past(entry, record, last, &to),
             (None, Some(to)) => self.carry_past(record, last, to),
             (None, None) => Ok(Progress::Done),
         }
     }
 
-    fn hide_past(&mut self, record: &Record, last: &Version, to: &str) -> Result<Progress> {
+    fn hide_past(
+        &mut self,
+        entry: &Entry,
+        record: &Record,
+        last: &Version,
+        to: &str,
+    ) -> Result<Progress> {
         let Self { trash, view, keys, change, unlisted, .. } = self;
         if !unlisted.visible.is_empty() {
             return Ok(Progress::Postponed);
@@ -110,7 +116,8 @@ impl<'a> Batch<'a> {
         if change.is_full() {
             return Ok(Progress::Postponed);
         }
-        *change = take(change).and(late::mark_hidden(keys, &last.path, to)?);
+        let marks = late::mark_hidden(keys, &last.path, to)?;
+        *change = take(change).and(marks).and(entry.note_oldest_as_hidden(record, last)?);
         Ok(Progress::Done)
     }
 

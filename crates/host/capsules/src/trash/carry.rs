@@ -3,7 +3,11 @@
 //! A version goes along only if that shows it to nobody new, even if the files themselves gain readers: sharing a
 //! letter must not share its drafts. Snapshots and S3 versioning describe a path, so their versions stay.
 
-use super::{Filter, Snapshots, Trash, Version, file_of, hiding::hide_versions, record};
+use super::{
+    Filter, Snapshots, Trash, Version, file_of,
+    hiding::{deleted_copies, hide_versions},
+    record,
+};
 use crate::{
     Change, FilePath, Rule,
     access::may,
@@ -45,15 +49,19 @@ impl Trash {
         self.follow_folder(context, route, follow).await
     }
 
-    /// Hides the deleted files of a hidden folder, and returns whether there were any.
+    /// Hides the deleted files of a hidden folder with their deleted copies, and returns whether there were any.
     pub(crate) async fn hide_folder(
         self: &Arc<Self>,
         context: &Context,
         route: &Route,
     ) -> Result<bool> {
-        let follow: Follow = |&Carrier { view, keys, .. }, version, to| {
-            let visible = (version.is_file() && !version.is_hidden()).then_some(version.position);
-            hide_versions(Change::default(), view, keys, Vec::from_iter(visible), to, |_| true)
+        let follow: Follow = |&Carrier { records, view, keys, .. }, version, to| {
+            if !version.is_file() || version.is_hidden() {
+                return Ok(Change::default());
+            }
+            let mut positions = deleted_copies(records, version.id)?;
+            positions.push(version.position);
+            hide_versions(Change::default(), view, keys, positions, to, |_| true)
         };
         self.follow_folder(context, route, follow).await
     }

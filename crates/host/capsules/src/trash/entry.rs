@@ -5,6 +5,7 @@ use super::{
     fill::{open, trash_time_us},
     ingested,
     private_drops::PrivateDrops,
+    record,
     release::Marker,
     tidied::{self, Tidying},
 };
@@ -177,6 +178,20 @@ impl<'a> Entry<'a> {
             return Ok(Change::default());
         }
         tidied::note(self.keys, &author, record, step, concerns_hiding)
+    }
+
+    /// Returns the mark that the author has hidden the oldest version of a photo. That is what the camera has, if the
+    /// photo was edited before its record named an original. Blocks.
+    pub(super) fn note_oldest_as_hidden(&self, photo: &Record, last: &Version) -> Result<Change> {
+        let versions = self.records.versions_of(self.view, &photo.identity(&last.path));
+        let oldest = versions.iter().map(|version| version.position).min();
+        if let Some((author, position)) = self.author.zip(oldest)
+            && let Some(original) = record(self.view, self.keys, position)?
+            && tidied::is_photo(&last.path, &original)
+        {
+            return tidied::note(self.keys, &author, &original, Tidying::Hidden, false);
+        }
+        Ok(Change::default())
     }
 
     /// What this entry has done with the file of `version`, which has left its path.

@@ -4,7 +4,7 @@
 //! delete. The private file may be destroyed before they expire, so each of them must record where it went.
 
 use super::{Fate, Position, Trash, Version, record};
-use crate::{Change, identity::Identity, moves::hides, record::Record};
+use crate::{Change, identity::Identity, moves::hides, record::Record, records::Records};
 use althing_keys::Keys;
 use althing_protocol::Result;
 use althing_realm::{View, blocking_with};
@@ -121,23 +121,22 @@ impl Trash {
         keys: &Keys,
         hiding: &Hiding,
     ) -> Result<Change> {
-        let mut positions = self.unhidden(hiding.id)?;
+        let mut positions = deleted_copies(&self.records, hiding.id)?;
         positions.retain(|position| *position < hiding.until);
         hide_versions(change, view, keys, positions, &hiding.path, |_| false)
     }
+}
 
-    /// The deleted versions of the capsule `id` that name no private path yet.
-    fn unhidden(&self, id: Uuid) -> Result<Vec<Position>> {
-        let privacy = self.records.realm.privacy()?;
-        let index = self.records.index();
-        let versions = index.versions_with(id);
-        let unhidden = versions.filter(|version| match &version.fate {
-            None => true,
-            Some(Fate::MovedTo(path)) => !privacy.is_private(path.as_bytes()),
-            Some(Fate::Overwritten) => false,
-        });
-        Ok(unhidden.map(|version| version.position).collect())
-    }
+/// The deleted versions of the capsule `id` that name no private path yet.
+pub(super) fn deleted_copies(records: &Records, id: Uuid) -> Result<Vec<Position>> {
+    let privacy = records.realm.privacy()?;
+    let index = records.index();
+    let unhidden = index.versions_with(id).filter(|version| match &version.fate {
+        None => true,
+        Some(Fate::MovedTo(path)) => !privacy.is_private(path.as_bytes()),
+        Some(Fate::Overwritten) => false,
+    });
+    Ok(unhidden.map(|version| version.position).collect())
 }
 
 /// Records in the versions at `positions` that their file went to `path`, until `change` is full. A draft is a version

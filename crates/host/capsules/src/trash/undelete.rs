@@ -27,7 +27,7 @@ pub(crate) struct Choice {
     /// Selects the first version deleted or replaced at or after this time.
     pub(crate) since_us: Option<u64>,
     pub(crate) replace: bool,
-    /// Whether a folder also gets back the files that have become private.
+    /// Whether the files that have become private are restored too.
     pub(crate) widen: bool,
     /// Whether a folder also gets back what it no longer held when it was deleted.
     pub(crate) all: bool,
@@ -91,8 +91,6 @@ pub(crate) struct Undeletion {
     pub(crate) hidden: Vec<String>,
     /// How many paths are skipped because their files had left the folder earlier.
     pub(crate) earlier: u64,
-    /// Those of `paths` whose files had become private.
-    pub(crate) exposed: Vec<String>,
     pub(crate) next: Option<String>,
     sources: Vec<Version>,
     /// Trashed versions that can be removed once the restore commits.
@@ -173,13 +171,9 @@ impl Trash {
                 plan.earlier += 1;
                 continue;
             }
-            if self.is_hidden(version)? {
-                // A snapshot promises the folder as it was.
-                if !choice.widen && choice.snapshot.is_none() && *path != *filter.path {
-                    plan.hidden.push(path.to_string());
-                    continue;
-                }
-                plan.exposed.push(path.to_string());
+            if !choice.widen && self.is_hidden(version)? {
+                plan.hidden.push(path.to_string());
+                continue;
             }
             let leftovers = if is_free { LeftoverKeys::Restore } else { LeftoverKeys::Ignore };
             let Restoration { change, sources } = self.restore(view, &keys, version, leftovers)?;

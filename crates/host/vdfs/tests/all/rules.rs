@@ -350,12 +350,28 @@ async fn hiding_a_folder_hides_what_was_deleted_in_it() {
     for path in ["/other.jpg", "/trip/a.jpg", "/trip/blurred.jpg"] {
         house.put(ANN, path, path, false).await;
     }
-    for path in ["/other.jpg", "/trip/blurred.jpg"] {
+    let copy = json!({"from": "/trip/blurred.jpg", "to": "/copy.jpg"});
+    house.call(ANN, "action:capsule.copy.v1", copy).await;
+    for path in ["/copy.jpg", "/other.jpg", "/trip/blurred.jpg"] {
         house.call(ANN, "action:capsule.remove.v1", json!({"path": path})).await;
     }
     house.in_steps(ANN, "action:vdfs.hide.v1", json!({"path": "/trip/"})).await;
     assert_eq!(house.trash(BEN).await, ["/other.jpg"]);
-    assert_eq!(house.trash(ANN).await, ["/other.jpg", "/trip/blurred.jpg"]);
+    assert_eq!(house.trash(ANN).await, ["/copy.jpg", "/other.jpg", "/trip/blurred.jpg"]);
+}
+
+#[tokio::test]
+async fn a_hidden_version_is_restored_only_with_consent() {
+    let house = House::start().await;
+    for content in ["uncropped", "cropped"] {
+        house.put(ANN, "/a.jpg", content, false).await;
+    }
+    house.call(ANN, "action:vdfs.hide.v1", json!({"path": "/a.jpg"})).await;
+    let refused = house.call(ANN, "action:trash.undelete.v1", json!({"path": "/a.jpg"})).await;
+    assert_eq!(refused["hidden_paths"], json!(["/a.jpg"]));
+    assert_eq!(house.paths(BEN).await, [""; 0]);
+    house.call(ANN, "action:trash.undelete.v1", json!({"path": "/a.jpg", "widen": true})).await;
+    assert_eq!(house.paths(BEN).await, ["/a.jpg"]);
 }
 
 #[tokio::test]
@@ -408,6 +424,18 @@ async fn the_original_of_an_edited_photo_does_not_return_once_that_is_hidden() {
     house.call(ANN, "action:vdfs.hide.v1", json!({"path": "/b.jpg"})).await;
     assert!(!house.put(ANN, "/a.jpg", "original", true).await);
     assert!(house.put(BEN, "/a.jpg", "original", true).await);
+}
+
+/// Release 0.1.2 named no original in an edited photo. Neither does a file that was edited before it was a photo.
+#[tokio::test]
+async fn the_oldest_version_stands_for_an_unnamed_original() {
+    let house = House::start().await;
+    for content in ["original", "cropped"] {
+        house.put(ANN, "/scan", content, false).await;
+    }
+    house.call(ANN, "action:capsule.move.v1", json!({"from": "/scan", "to": "/a.jpg"})).await;
+    house.call(ANN, "action:vdfs.hide.v1", json!({"path": "/a.jpg"})).await;
+    assert!(!house.put(ANN, "/a.jpg", "original", true).await);
 }
 
 #[tokio::test]

@@ -57,6 +57,17 @@ class Call(Protocol):
 
     def __call__(self, operation: str, input: Any = None) -> Any: ...
 '''
+REPLICATED_PYTHON = '''"""The actions that take an idempotency key. {note}"""
+
+REPLICATED = {{
+{names}}}
+'''
+REPLICATED_TYPESCRIPT = """// {note}
+
+/** The actions that take an idempotency key. */
+export const REPLICATED: ReadonlySet<string> = new Set([
+{names}]);
+"""
 KIND = '''
 
 class {name}:
@@ -79,6 +90,14 @@ def operations_of(document: Any) -> list[Any]:
     """The description of each operation."""
     described = [path.get("post", {}) for path in document["paths"].values()]
     return [each for each in described if "x-althing-operation" in each]
+
+
+def replicated(document: Any, template: str, indent: int) -> str:
+    """`template` with the names of the actions that take an idempotency key."""
+    key = {"$ref": "#/components/parameters/IdempotencyKey"}
+    actions = [each for each in operations_of(document) if key in each["parameters"]]
+    names = "".join(" " * indent + f'"{each["x-althing-operation"]}",\n' for each in actions)
+    return template.format(note=NOTE, names=names)
 
 
 def methods(document: Any, *, has_read: bool) -> str:
@@ -209,8 +228,12 @@ def main() -> None:
     described = document()
     files = {
         "clients/python/althing_client/operations.py": methods(described, has_read=True),
+        "clients/python/althing_client/replicated.py": replicated(described, REPLICATED_PYTHON, 4),
         "clients/python/althing_client/types.py": types(described),
         "clients/typescript/src/document.ts": typescript(described),
+        "clients/typescript/src/replicated.ts": replicated(described, REPLICATED_TYPESCRIPT, 2),
+        # The page is built from a copy of its own folder.
+        "dashboard/src/replicated.ts": replicated(described, REPLICATED_TYPESCRIPT, 2),
         "sdk/python/althing/extension/operations.py": methods(described, has_read=False),
     }
     for name, text in files.items():

@@ -1,5 +1,6 @@
 // One way to ask the node: `POST /v1/call`, with the operations that every client uses.
 
+import { sendOnce, takesKey } from "./idempotency.ts";
 import { isObject, type Json, readAnswer, write } from "./json.ts";
 import { isRefusalFinal, noteAccepted } from "./moving/acceptance.ts";
 import { check } from "./moving/move.ts";
@@ -66,7 +67,7 @@ export const AWAY =
 const NOT_ACCEPTED =
   "This machine does not accept the sign-in, and the one that did is not responding.";
 
-/** Runs an operation and returns its output. An action is sent once, because it may have arrived. */
+/** Runs an operation and returns its output. An action without a key is sent once, because it may have arrived. */
 export function call<Name extends OperationWithOptionalInput>(
   operation: Name,
 ): Promise<Output<Name>>;
@@ -81,13 +82,18 @@ export async function call<Name extends Operation>(
   read: Freshness = "local",
 ): Promise<unknown> {
   const body = write({ operation, input: (input ?? {}) as Json, read });
-  const send = async () => {
-    const response = await request("/v1/call", { method: "POST", body });
+  const send = async (headers = {}) => {
+    const response = await request("/v1/call", { method: "POST", headers, body });
     const answer = await bodyOf(response);
     if (!response.ok || !isObject(answer)) throw refusalIn(answer, response.status);
     return answer.output;
   };
-  return operation.startsWith("query:") ? atAnyMember(send) : send();
+  if (operation.startsWith("query:")) return atAnyMember(send);
+  return takesKey(operation) ? sendOnce(send, isUnanswered) : send();
+}
+
+function isUnanswered(error: unknown): boolean {
+  return error instanceof Away || isKind(error, "unavailable");
 }
 
 /** Runs `read`, and runs it again if its member has failed and the page has moved. */

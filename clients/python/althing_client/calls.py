@@ -1,45 +1,97 @@
-"""Calls of operations, and which of them may be sent twice."""
+"""Calls of operations. A replicated action has an idempotency key, so it may be sent twice."""
 
 import json
+from queue import Empty, SimpleQueue
+from time import monotonic, sleep
 from typing import Any
 from urllib.parse import quote
+from uuid import uuid4
 
-from .connection import Connection
-from .failover import Request
+from .connection import Connection, Headers
+from .errors import AlthingError, unavailable
+from .failover import Request, perform
 from .member import Member
+from .members import Members
 from .operations import Read
+from .replicated import REPLICATED
+
+#: The pause before the members are asked again about an action in doubt.
+PAUSE_S = 0.25
+#: The answered keys that one request releases.
+RELEASED_MAX = 16
 
 
 class Call(Request[Any]):
-    def __init__(self, operation: str, input: Any, read: Read) -> None:
+    """`answered` has the client's keys that the realm may forget."""
+
+    def __init__(self, operation: str, input: Any, read: Read, answered: SimpleQueue[str]) -> None:
         freshness = f"at-least={read}" if isinstance(read, int) else read
         self._path = f"/v1/call/{quote(operation, safe=':')}?read={quote(freshness)}"
         self._body = json.dumps(input)
         self._is_query = operation.startswith("query:")
-        self._counts_once = counts_once(operation, input)
+        self.needs_identity = operation in REPLICATED
+        self._answered = answered
+        self._key: str | None = None
+        #: Whether an attempt with the key has had no answer, and no later one has settled it.
+        self._is_in_doubt = False
+
+    def run(self, members: Members) -> Any:
+        """Performs the call. While it is in doubt, that is repeated until the client's timeout."""
+        ends = monotonic() + members.timeout_s
+        doubt = None
+        while True:
+            try:
+                return perform(members, self)
+            except AlthingError as error:
+                if not self._is_in_doubt:
+                    raise
+                # A later round may reach nobody, and its error would hide the doubt.
+                doubt = doubt or error
+            if monotonic() >= ends:
+                raise doubt
+            sleep(PAUSE_S)
 
     def send(self, member: Member, connection: Connection) -> Any:
-        output = connection.json(connection.send("POST", self._path, {}, self._body))
+        headers = self._headers(member)
+        try:
+            output = connection.json(connection.send("POST", self._path, headers, self._body))
+        except AlthingError as error:
+            if self.is_fault_of_member(error):
+                self._is_in_doubt = self._key is not None
+            else:
+                self._settle()
+            raise
+        self._settle()
         member.keep(connection)
         return output
+
+    def is_fault_of_member(self, error: AlthingError) -> bool:
+        # A busy member says nothing about the attempt before.
+        is_busy = self._is_in_doubt and error.retry_after_ms is not None
+        return is_busy or error.kind == "unavailable"
 
     def may_have_happened(self, connection: Connection) -> bool:
         return not self._is_query
 
     def may_repeat(self, connection: Connection) -> bool:
-        return self._is_query or self._counts_once
+        return self._is_query or self._key is not None
 
+    def _headers(self, member: Member) -> Headers:
+        if not (self.needs_identity and member.takes_keys):
+            if self._key is not None:
+                raise unavailable(f"node at {member.url}: takes no idempotency keys")
+            return {}
+        self._key = self._key or uuid4().hex
+        released: list[str] = []
+        try:
+            while len(released) < RELEASED_MAX:
+                released.append(self._answered.get_nowait())
+        except Empty:
+            pass
+        return {"idempotency-key": self._key, "idempotency-release": ",".join(released)}
 
-def counts_once(operation: str, input: Any) -> bool:
-    """Whether the realm recognises this action when it comes again."""
-    # A notice has such a key too, but only its receiver looks at it.
-    if operation == "action:jobs.dispatch.v1":
-        return has_key(input)
-    if operation == "action:jobs.dispatch_many.v1" and isinstance(input, dict):
-        jobs = input.get("jobs")
-        return isinstance(jobs, list) and all(map(has_key, jobs))
-    return False
-
-
-def has_key(job: Any) -> bool:
-    return isinstance(job, dict) and bool(job.get("idempotency_key"))
+    def _settle(self) -> None:
+        # An attempt without an answer may still be on its way, and must find the key.
+        if self._key is not None and not self._is_in_doubt:
+            self._answered.put(self._key)
+        self._is_in_doubt = False

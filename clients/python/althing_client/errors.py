@@ -14,6 +14,8 @@ class AlthingError(Exception):
         self.cause = error.get("cause")
         #: Milliseconds after which it is worth trying again, if the node can tell.
         self.retry_after_ms = error.get("retry_after_ms")
+        #: The `code` and `data` with which a contract has refused. A crash has none.
+        self.refusal = error.get("refusal")
 
 
 def refused(refusal: Refusal) -> AlthingError:

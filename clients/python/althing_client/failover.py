@@ -18,6 +18,8 @@ class Request(ABC, Generic[T]):
 
     #: How long a living member may be silent, if not for the client's timeout.
     silence_s: float | None = None
+    #: Whether `send` must know what the member says of itself.
+    needs_identity = False
 
     @abstractmethod
     def send(self, member: Member, connection: Connection) -> T:
@@ -47,7 +49,7 @@ def perform(members: Members, request: Request[T]) -> T:
     failures: dict[str, Failure] = {}
     while member := members.next(failures):
         try:
-            connection = members.connect(member, request.silence_s)
+            connection = members.connect(member, request.silence_s, request.needs_identity)
         except AlthingError as error:
             members.failed(member)
             failures[member.url] = Failure(error)

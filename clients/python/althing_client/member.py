@@ -30,13 +30,17 @@ class Member:
         self.own_url = url
         #: When it failed, or 0 if it has served since.
         self.failed_at = 0.0
+        #: Whether it has said that the realm honours idempotency keys.
+        self.takes_keys = False
         self._greeted_at = 0.0
 
     def __del__(self) -> None:
         for connection, _ in self._idle:
             connection.close()
 
-    def take(self, silence_s: float, learn: Callable[[Identity], None] | None) -> Connection:
+    def take(
+        self, silence_s: float, learn: Callable[[Identity], None] | None, needs_identity: bool
+    ) -> Connection:
         """A connection for one request. If this fails, neither the request nor the token has left.
 
         With `learn`, the client has other members to go to, and does not wait for a dead machine.
@@ -45,6 +49,9 @@ class Member:
         # Plain HTTP proves nothing, and stays on this machine, where the dead refuse connections.
         if learn is None or self._tls is None:
             connection.connect(silence_s)
+            if needs_identity and not self.takes_keys:
+                self._greet(connection)
+                connection.connect(silence_s)
             return connection
         reach_s = min(liveness.REACH_S, silence_s)
         try:
@@ -73,6 +80,7 @@ class Member:
         if self._realm is not None and identity.get("realm") != self._realm:
             raise unavailable(f"node at {self.url}: does not answer for the realm of the token")
         self._greeted_at = monotonic()
+        self.takes_keys = identity.get("takes_idempotency_keys") is True
         self.own_url = str(identity.get("url", self.url))
         return identity
 

@@ -32,14 +32,14 @@ class Members:
         named = usable(contacts.urls) if contacts else []
         if url is None and not named:
             raise invalid(
-                "token: names no member; copy the whole line that `althing token new` printed, "
-                "or give the url of a node too"
+                "token: names no member, as when all nodes listen only on loopback; give the url of "
+                "a node too, or copy the whole line that `althing token new` printed"
             )
         # A token that names no member may be one that only a single node accepts.
         self._realm = contacts.realm if contacts and named else None
         self._url = url and url.rstrip("/")
         self._headers = {"authorization": f"Bearer {token.strip()}"}
-        self._timeout_s = timeout_s
+        self.timeout_s = timeout_s
         urls = [self._url, *named] if self._url else named
         self._tls = trust(ca_file) if any(map(is_encrypted, urls)) else None
         self._lock = Lock()
@@ -52,7 +52,7 @@ class Members:
         left = [member for url, member in self._known.items() if url not in tried]
         return min(left, key=lambda member: member.failed_at, default=None)
 
-    def connect(self, member: Member, silence_s: float | None = None) -> Connection:
+    def connect(self, member: Member, silence_s: float | None, needs_identity: bool) -> Connection:
         """A connection to `member`, which may be silent for `silence_s` as long as it lives."""
         # Kept connections hold this function. With a cycle, they would outlive their client.
         members, url = ref(self), member.url
@@ -61,7 +61,8 @@ class Members:
             if alive := members():
                 alive._learn(url, identity)
 
-        return member.take(silence_s or self._timeout_s, learn if self._realm else None)
+        silence_s = silence_s or self.timeout_s
+        return member.take(silence_s, learn if self._realm else None, needs_identity)
 
     def served(self, member: Member) -> None:
         member.failed_at = 0.0

@@ -4,12 +4,12 @@ import os
 from base64 import b64encode
 from collections.abc import Iterator
 from pathlib import Path
+from queue import SimpleQueue
 from typing import Any, Self
 
 from . import files
 from .calls import Call
 from .errors import unavailable
-from .failover import perform
 from .files import Downloaded, LocalPath, Readable, Writable
 from .members import Members
 from .operations import Actions, Queries, Read
@@ -28,6 +28,7 @@ class Node:
         self, url: str | None, token: str, *, ca_file: str | None = None, timeout_s: float = 60.0
     ) -> None:
         self._members = Members(url, token, ca_file, timeout_s)
+        self._answered_keys = SimpleQueue[str]()
         self.query = Queries(self.call)
         self.action = Actions(self.call)
 
@@ -49,7 +50,8 @@ class Node:
 
     def call(self, operation: str, input: Any = None, read: Read = "linearizable") -> Any:
         """Runs an operation by its name. `query` and `action` have the same with types."""
-        return perform(self._members, Call(operation, {} if input is None else input, read))
+        call = Call(operation, {} if input is None else input, read, self._answered_keys)
+        return call.run(self._members)
 
     def put_file(
         self,

@@ -1172,6 +1172,15 @@ class ConfirmInput(TypedDict):
     """The ticket returned with the prepared transaction."""
 
 
+class ContractRefusal(TypedDict):
+    """Present if a contract has refused, rather than crashed."""
+
+    code: str
+    """The contract's own code, `refused` or `bad-arguments`."""
+    data: Any
+    """Any JSON."""
+
+
 class Copies(TypedDict):
     """The other places that show the requested pictures and videos."""
 
@@ -1608,6 +1617,10 @@ class EventLogged(TypedDict):
 
     index: int
     """Index of the entry."""
+
+
+ExistingRowInput: TypeAlias = Literal['refuse', 'keep', 'replace']
+"""What an import does with a stored row that has the key of a new one."""
 
 
 class ExpectedInput(TypedDict):
@@ -2828,6 +2841,15 @@ class LastBackup(TypedDict):
     """The destination file, folder or bucket."""
 
 
+class LaterWork(TypedDict):
+    """The later work of a contract."""
+
+    failing: int
+    """Those of them whose call has failed, and will be tried again."""
+    waiting: int
+    """The items that wait for their time, or for their job."""
+
+
 class LeasesGetInput(TypedDict):
     """The lease to look up."""
 
@@ -2896,6 +2918,8 @@ class Limits(TypedDict):
     """The number of its jobs that may be waiting or running at once."""
     memory_bytes_max: int
     """Maximum linear memory size."""
+    notices_per_hour: NotRequired[int]
+    """The number of notices that it may send in an hour."""
     payload_bytes_max: int
     """Maximum size of an operation's input."""
     reply_bytes_max: int
@@ -2915,6 +2939,8 @@ class LimitsInput(TypedDict):
     """The number of its jobs that may be waiting or running at once."""
     memory_bytes_max: NotRequired[int]
     """Maximum linear memory size."""
+    notices_per_hour: NotRequired[int]
+    """The number of notices that it may send in an hour."""
     payload_bytes_max: NotRequired[int]
     """Maximum size of an operation's input."""
     reply_bytes_max: NotRequired[int]
@@ -3230,6 +3256,15 @@ class MemberListInput(TypedDict):
 
 MemberPresence: TypeAlias = Literal['answers', 'silent', 'gone', 'leaving']
 """A member's availability."""
+
+
+class MemberQueryLog(TypedDict):
+    """The lines of a program's queries on one member."""
+
+    lines: list[LoggedLine]
+    """The lines, oldest first."""
+    member: int
+    """The member's id."""
 
 
 class MemberRemoveInput(TypedDict):
@@ -4134,6 +4169,8 @@ class Pong(TypedDict):
 
     key: str
     """The public key whose grants apply to the caller."""
+    takes_idempotency_keys: bool
+    """Whether the realm honours idempotency keys. It does once its upgrade has ended."""
     text: str
     """The input text, echoed back."""
     version: str
@@ -4207,34 +4244,6 @@ class Proceeded(TypedDict):
     """Whether any member was waiting. If not, nothing has changed."""
 
 
-class Program(TypedDict):
-    """A program of the realm."""
-
-    active: NotRequired[Image | None]
-    """The active image, which handles calls."""
-    disabled: NotRequired[Disabled | None]
-    """Present while the program is disabled: it refuses calls and queries."""
-    held_bytes: NotRequired[int]
-    """Total size of the held capsules, counting each once. Absent if there are none."""
-    held_capsules: NotRequired[int]
-    """Number of capsules that the program holds. Absent if there are none."""
-    owner: str
-    """Public key of the program's owner, who may manage it."""
-    program: str
-    """The program's id."""
-    publishers: list[str]
-    """
-    Public keys of the program's publishers. One of them must have signed each new image. Empty:
-    images need no signature.
-    """
-    role: NotRequired[str | None]
-    """The role whose members may manage the program like its owner."""
-    staged: NotRequired[Image | None]
-    """The image that can be activated next."""
-    versions: list[Image]
-    """Earlier images, newest first. A rollback can activate them again."""
-
-
 class ProgramActivateInput(TypedDict):
     """The staged image of a program."""
 
@@ -4242,25 +4251,6 @@ class ProgramActivateInput(TypedDict):
     """BLAKE3 of the component, in hexadecimal."""
     program: str
     """The program's id."""
-
-
-class ProgramDescription(TypedDict):
-    """A program's self-description."""
-
-    description: Any
-    """
-    The active version's description of itself, or `null` if it has none. For a contract, an object
-    with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
-    optionally a text `about`. For actors, an object with the JSON schemas `message` and `state`.
-    """
-    index: int
-    """The log index at which the read was served."""
-    kind: str
-    """`contract`, `actor` or `placement`."""
-    program: str
-    """The program's id."""
-    version: str
-    """The active version."""
 
 
 class ProgramInput(TypedDict):
@@ -4362,40 +4352,6 @@ class ProgramShowInput(TypedDict):
     """The program's id."""
 
 
-class ProgramShown(TypedDict):
-    """A program, with the number of its keys."""
-
-    active: NotRequired[Image | None]
-    """The active image, which handles calls."""
-    data: NotRequired[DataVersion | None]
-    """The version of the program's data. Absent until the program is activated under semantics 3."""
-    disabled: NotRequired[Disabled | None]
-    """Present while the program is disabled: it refuses calls and queries."""
-    held_bytes: NotRequired[int]
-    """Total size of the held capsules, counting each once. Absent if there are none."""
-    held_capsules: NotRequired[int]
-    """Number of capsules that the program holds. Absent if there are none."""
-    keys: NotRequired[int | None]
-    """Number of the program's keys. Present if `count_keys` was set."""
-    keys_more: NotRequired[bool | None]
-    """Whether the count was cut short. Counting stops at 100,000 keys or 64 MiB of keys and values."""
-    owner: str
-    """Public key of the program's owner, who may manage it."""
-    program: str
-    """The program's id."""
-    publishers: list[str]
-    """
-    Public keys of the program's publishers. One of them must have signed each new image. Empty:
-    images need no signature.
-    """
-    role: NotRequired[str | None]
-    """The role whose members may manage the program like its owner."""
-    staged: NotRequired[Image | None]
-    """The image that can be activated next."""
-    versions: list[Image]
-    """Earlier images, newest first. A rollback can activate them again."""
-
-
 class ProgramSignatureInput(TypedDict):
     """
     A publisher's signature over the program's id, the image and the version, as `althing sign`
@@ -4419,13 +4375,6 @@ class ProgramStageInput(TypedDict):
     """The program's id."""
     signature: NotRequired[ProgramSignatureInput | None]
     """A publisher's signature. A program that has publishers requires it."""
-
-
-class Programs(TypedDict):
-    """The programs of the realm."""
-
-    programs: list[Program]
-    """One item for each program."""
 
 
 class Progress(TypedDict):
@@ -4551,6 +4500,13 @@ class QueryInput(TypedDict):
     """The query's name."""
     program: str
     """The program's id."""
+
+
+class QueryLogs(TypedDict):
+    """The lines of a program's queries on the other members."""
+
+    members: list[MemberQueryLog]
+    """The members that have responded."""
 
 
 class QueryVdfsCountUnreadV1Unread(TypedDict):
@@ -4992,6 +4948,19 @@ class RotateInput(TypedDict):
 
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
+
+
+class RowsImported(TypedDict):
+    """The result of importing rows."""
+
+    added: int
+    """Rows whose keys were new."""
+    index: int
+    """Index of the log entry."""
+    kept: int
+    """Rows that changed nothing."""
+    replaced: int
+    """Rows that took the place of others."""
 
 
 class RulesInput(TypedDict):
@@ -5516,6 +5485,8 @@ class ShownOutcome(TypedDict):
     """The output, if it is JSON. Native programs' output is converted to JSON."""
     output_base64: NotRequired[str | None]
     """The output in base64, if it is not JSON."""
+    refusal: NotRequired[Any]
+    """The `code` and `data` with which a contract has refused."""
     retry_after_ms: NotRequired[int | None]
     """When to try again, in milliseconds."""
 
@@ -5933,6 +5904,69 @@ class SwitchInput(TypedDict):
     """The new semantics version. Must be higher than the current one."""
 
 
+class TableColumn(TypedDict):
+    """A field of a table's rows."""
+
+    name: str
+    """The column's name."""
+    optional: bool
+    """Whether it may be null."""
+    type: str
+    """`integer`, `number`, `text`, `boolean` or `json`."""
+
+
+class TableImportInput(TypedDict):
+    """Rows for a table."""
+
+    existing: NotRequired[ExistingRowInput]
+    """What becomes of a stored row that has the same key and other values."""
+    last_id: NotRequired[int]
+    """The highest key of an import in several calls. The contract's own rows get numbers beyond it."""
+    lines: NotRequired[list[int]]
+    """The line by which an error names each row. Default: 1, 2, 3 and so on."""
+    program: str
+    """The program's id."""
+    rows: list[Any]
+    """JSON objects, each with its key."""
+    table: str
+    """The table's name."""
+
+
+class TableIndex(TypedDict):
+    """An order of a table's rows."""
+
+    columns: list[str]
+    """The columns that it sorts by."""
+    name: str
+    """The index's name."""
+    unique: bool
+    """Whether no two rows may agree in them. A row with a null there is left out."""
+
+
+class TableRows(TypedDict):
+    """A page of a table's rows."""
+
+    index: int
+    """Index of the state that was read."""
+    next: NotRequired[str | None]
+    """The `after` of the next page, if there is one."""
+    rows: list[Any]
+    """JSON objects."""
+
+
+class TableRowsInput(TypedDict):
+    """Selects rows of a table."""
+
+    after: NotRequired[str | None]
+    """The `next` of the previous page."""
+    limit: NotRequired[int | None]
+    """Maximum number of rows to return, up to 1,000. Default: 100."""
+    program: str
+    """The program's id."""
+    table: str
+    """The table's name."""
+
+
 class Target(TypedDict):
     """A machine that accepts commands."""
 
@@ -6270,7 +6304,7 @@ class UndeleteInput(TypedDict):
     version: NotRequired[str | None]
     """Restore only the version of `path` with this UUID prefix."""
     widen: NotRequired[bool]
-    """For a folder, also restore the files that have become private, so that its readers see them again."""
+    """Also restore the files that have become private, so that the readers of their old paths see them again."""
 
 
 class UnhideInput(TypedDict):
@@ -7223,6 +7257,21 @@ class Concluded(TypedDict):
     """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
 
+class ContractUpgrade(TypedDict):
+    """A contract's change of version that takes many entries."""
+
+    failure: NotRequired[ShownFailure | None]
+    """Why it is undone."""
+    index: int
+    """Index of the entry that began it."""
+    phase: str
+    """`preparing` the tables, `migrating`, `finishing` or `undoing`."""
+    steps: int
+    """The steps so far. While finishing or undoing, those that are left."""
+    to: Image
+    """The version that it leads to."""
+
+
 class CreateInput(TypedDict):
     """A new entry."""
 
@@ -7465,6 +7514,7 @@ class Error(TypedDict):
     """What a program can act on."""
     message: str
     """The thing, the reason and the remedy, for people."""
+    refusal: NotRequired[ContractRefusal]
     retry_after_ms: NotRequired[int]
     """Milliseconds after which it is worth trying again, if the node can tell."""
 
@@ -8339,6 +8389,87 @@ class PrivateList(TypedDict):
     """The folders, by path."""
 
 
+class Program(TypedDict):
+    """A program of the realm."""
+
+    active: NotRequired[Image | None]
+    """The active image, which handles calls."""
+    disabled: NotRequired[Disabled | None]
+    """Present while the program is disabled: it refuses calls and queries."""
+    held_bytes: NotRequired[int]
+    """Total size of the held capsules, counting each once. Absent if there are none."""
+    held_capsules: NotRequired[int]
+    """Number of capsules that the program holds. Absent if there are none."""
+    owner: str
+    """Public key of the program's owner, who may manage it."""
+    program: str
+    """The program's id."""
+    publishers: list[str]
+    """
+    Public keys of the program's publishers. One of them must have signed each new image. Empty:
+    images need no signature.
+    """
+    role: NotRequired[str | None]
+    """The role whose members may manage the program like its owner."""
+    staged: NotRequired[Image | None]
+    """The image that can be activated next."""
+    undone: NotRequired[ContractUpgrade | None]
+    """Such an upgrade that failed and was undone, until the next one."""
+    upgrade: NotRequired[ContractUpgrade | None]
+    """Present while a contract's data is brought to another version: it refuses calls and queries."""
+    versions: list[Image]
+    """Earlier images, newest first. A rollback can activate them again."""
+
+
+class ProgramShown(TypedDict):
+    """A program, with the number of its keys."""
+
+    active: NotRequired[Image | None]
+    """The active image, which handles calls."""
+    data: NotRequired[DataVersion | None]
+    """The version of the program's data. Absent until the program is activated under semantics 3."""
+    disabled: NotRequired[Disabled | None]
+    """Present while the program is disabled: it refuses calls and queries."""
+    held_bytes: NotRequired[int]
+    """Total size of the held capsules, counting each once. Absent if there are none."""
+    held_capsules: NotRequired[int]
+    """Number of capsules that the program holds. Absent if there are none."""
+    keys: NotRequired[int | None]
+    """Number of the program's keys. Present if `count_keys` was set."""
+    keys_more: NotRequired[bool | None]
+    """Whether the count was cut short. Counting stops at 100,000 keys or 64 MiB of keys and values."""
+    later: NotRequired[LaterWork | None]
+    """The calls and jobs that a contract has scheduled, if any."""
+    owner: str
+    """Public key of the program's owner, who may manage it."""
+    program: str
+    """The program's id."""
+    publishers: list[str]
+    """
+    Public keys of the program's publishers. One of them must have signed each new image. Empty:
+    images need no signature.
+    """
+    role: NotRequired[str | None]
+    """The role whose members may manage the program like its owner."""
+    rows: NotRequired[int]
+    """Number of rows in a contract's tables. Absent if there are none."""
+    staged: NotRequired[Image | None]
+    """The image that can be activated next."""
+    undone: NotRequired[ContractUpgrade | None]
+    """Such an upgrade that failed and was undone, until the next one."""
+    upgrade: NotRequired[ContractUpgrade | None]
+    """Present while a contract's data is brought to another version: it refuses calls and queries."""
+    versions: list[Image]
+    """Earlier images, newest first. A rollback can activate them again."""
+
+
+class Programs(TypedDict):
+    """The programs of the realm."""
+
+    programs: list[Program]
+    """One item for each program."""
+
+
 class Refusal(TypedDict):
     """The answer to a request that failed."""
 
@@ -8537,6 +8668,19 @@ class SwitchedDeviceList(TypedDict):
     """Sorted by name."""
 
 
+class Table(TypedDict):
+    """A table of a contract."""
+
+    columns: list[TableColumn]
+    """The fields of each row."""
+    indexes: list[TableIndex]
+    """Further orders of the rows."""
+    key: list[str]
+    """The columns that identify a row."""
+    name: str
+    """The table's name."""
+
+
 class Taken(TypedDict):
     """A backup that was written."""
 
@@ -8643,8 +8787,6 @@ class TrashStep(TypedDict):
     """Files that were not restored because they had left the folder before it was deleted. `all` restores them too."""
     earlier_paths: NotRequired[list[str]]
     """The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`."""
-    exposed: NotRequired[list[str]]
-    """Those of `paths` whose files had become private, and that others now see again."""
     hidden: NotRequired[int]
     """Files that were not restored because they have become private. `widen` restores them too."""
     hidden_paths: NotRequired[list[str]]
@@ -8993,6 +9135,8 @@ class ExtensionManifestInput(TypedDict):
     """The requested grants."""
     http: NotRequired[HttpInput | None]
     """Makes the extension an app, which answers HTTP requests on every member."""
+    jobs: NotRequired[list[str]]
+    """The extension runs the jobs of these types."""
     limits: NotRequired[LimitsInput]
     """Resource limits."""
     name: str
@@ -9409,6 +9553,17 @@ class Similar(TypedDict):
     """The entries that the caller may read, the nearest first."""
 
 
+class StoredTable(TypedDict):
+    """A table, and how much it holds."""
+
+    declaration: Table
+    """Its columns, key and indexes."""
+    last_id: int
+    """The highest number that a row has had as its key."""
+    rows: int
+    """The number of rows."""
+
+
 class TimelinePage(TypedDict):
     """A page of a timeline."""
 
@@ -9590,6 +9745,27 @@ class Policies(TypedDict):
 
     policies: list[Rule]
     """The policies, sorted by prefix."""
+
+
+class ProgramDescription(TypedDict):
+    """A program's self-description."""
+
+    description: Any
+    """
+    The active version's description of itself, or `null` if it has none. For a contract, an object
+    with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
+    optionally a text `about`. For actors, an object with the JSON schemas `message` and `state`.
+    """
+    index: int
+    """The log index at which the read was served."""
+    kind: str
+    """`contract`, `actor` or `placement`."""
+    program: str
+    """The program's id."""
+    tables: NotRequired[list[StoredTable]]
+    """A contract's tables, including those of earlier versions that still have rows."""
+    version: str
+    """The active version."""
 
 
 ShownStep: TypeAlias = (
@@ -9939,6 +10115,8 @@ ActionProgramDisableV1Input = ProgramInput
 ActionProgramDisableV1Output = Done
 ActionProgramEnableV1Input = ProgramInput
 ActionProgramEnableV1Output = Done
+ActionProgramImportV1Input = TableImportInput
+ActionProgramImportV1Output = RowsImported
 ActionProgramRemoveV1Input = ProgramInput
 ActionProgramRemoveV1Output = ProgramRemoveOutput
 ActionProgramRollbackV1Input = ProgramRollbackInput
@@ -10228,8 +10406,12 @@ QueryProgramListV1Input = NothingInput
 QueryProgramListV1Output = Programs
 QueryProgramLogsV1Input = ProgramLogsInput
 QueryProgramLogsV1Output = Lines
+QueryProgramQueryLogsV1Input = DescribeInput
+QueryProgramQueryLogsV1Output = QueryLogs
 QueryProgramQueryV1Input = QueryInput
 QueryProgramQueryV1Output = Answer
+QueryProgramRowsV1Input = TableRowsInput
+QueryProgramRowsV1Output = TableRows
 QueryProgramShowV1Input = ProgramShowInput
 QueryProgramShowV1Output = ProgramShown
 QueryReadingsHistoryV1Input = ReadingsHistoryInput

@@ -19,6 +19,8 @@ class Asked(NamedTuple):
 
     path: str
     last_id: str | None
+    key: str | None
+    released: str | None
 
 
 class Exchange(BaseHTTPRequestHandler):
@@ -28,7 +30,8 @@ class Exchange(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         member = self.server
         if "authorization" in self.headers:
-            member.asked.append(Asked(self.path, self.headers["last-event-id"]))
+            names = ["last-event-id", "idempotency-key", "idempotency-release"]
+            member.asked.append(Asked(self.path, *(self.headers[name] for name in names)))
         if member.is_silent:
             self.fall_silent()
         elif self.path == "/v1/identity":

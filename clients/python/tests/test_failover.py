@@ -1,6 +1,7 @@
 """What the client does when a member dies, or is none."""
 
 import io
+import json
 import os
 import socket
 import unittest
@@ -86,19 +87,6 @@ class Calls(InARealm):
         error = self.failure(self.node.call, ACTION)
         self.assertEqual((error.cause, error.retry_after_ms, self.two.asked), ("why", 7, []))
 
-    def test_only_an_action_that_counts_once_is_repeated(self) -> None:
-        self.one.serve = Exchange.hang_up
-        keyed = {"idempotency_key": "a"}
-        for name, input in [("jobs.dispatch", keyed), ("jobs.dispatch_many", {"jobs": [keyed]})]:
-            self.assertEqual(self.client(self.token).call(f"action:{name}.v1", input), self.two.url)
-        for name, other in [
-            ("jobs.dispatch", {"idempotency_key": ""}),
-            ("jobs.dispatch_many", {"jobs": [keyed, {}]}),
-            ("notify.send", keyed),
-        ]:
-            error = self.failure(self.client(self.token).call, f"action:{name}.v1", other)
-            self.assertIn(DOUBT, error.message)
-
     def test_no_action_goes_to_a_machine_that_died_a_while_ago(self) -> None:
         self.assertEqual(self.node.call(ACTION), self.one.url)
         self.one.is_silent = True
@@ -129,6 +117,54 @@ class Calls(InARealm):
         self.assertEqual(error.kind, "unavailable")
         self.assertRegex(error.message, f"{self.one.url}.*{stranger.url}")
         self.assertNotIn(DOUBT, error.message)
+
+
+class Keys(InARealm):
+    def setUp(self) -> None:
+        super().setUp()
+        self.one.identity = self.two.identity = {"takes_idempotency_keys": True}
+
+    def test_an_action_in_doubt_is_repeated_and_its_key_stays(self) -> None:
+        steps: list[Callable[[Exchange], None]] = [
+            lambda it: it.refuse("exhausted"),
+            lambda it: it.answer("7"),
+            lambda it: it.answer("8"),
+        ]
+        self.one.serve = Exchange.hang_up
+        self.two.serve = lambda it: steps.pop(0)(it)
+        self.assertEqual(self.node.call(ACTION), 7)
+        keys = {asked.key for asked in self.one.asked + self.two.asked}
+        self.assertTrue(len(keys) == 1 and None not in keys, keys)
+        self.node.call(ACTION)
+        self.assertEqual(self.two.asked[-1].released, "")
+
+    def test_the_next_action_releases_an_answered_key(self) -> None:
+        plain = self.member(None)
+        plain.identity = self.one.identity
+        node = Node(plain.url, SECRET)
+        for _ in range(2):
+            node.call(ACTION)
+        first, second = plain.asked
+        self.assertEqual(second.released, first.key)
+        self.assertNotEqual(second.key, first.key)
+
+    def test_an_action_of_one_node_has_no_key_and_is_not_repeated(self) -> None:
+        self.one.serve = Exchange.hang_up
+        self.assertIn(DOUBT, self.failure(self.node.call, "action:http.request.v1").message)
+        self.assertEqual(([asked.key for asked in self.one.asked], self.two.asked), ([None], []))
+
+    def test_a_member_that_ignores_keys_gets_no_repeat(self) -> None:
+        self.one.serve = lambda it: self.one.kill()
+        self.two.identity = {}
+        node = Node.from_token(self.token, ca_file=self.ca_file, timeout_s=1)
+        self.assertIn(DOUBT, self.failure(node.call, ACTION).message)
+        self.assertEqual(self.two.asked, [])
+
+    def test_a_contracts_refusal_has_its_code(self) -> None:
+        refusal = {"code": "taken", "data": [7]}
+        error = {"kind": "guest-failed", "message": "no", "refusal": refusal}
+        self.one.serve = lambda it: it.answer(json.dumps({"error": error}), 422)
+        self.assertEqual(self.failure(self.node.call, ACTION).refusal, refusal)
 
 
 class Trust(InARealm):

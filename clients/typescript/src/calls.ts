@@ -1,36 +1,105 @@
-// Calls of operations, and which of them may be sent twice.
+// Calls of operations. A replicated action has an idempotency key, so it may be sent twice.
 
-import type { Request } from "./failover.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Connection } from "./connection.js";
+import { AlthingError, unavailable } from "./error.js";
+import { perform, type Request } from "./failover.js";
+import type { Member } from "./member.js";
+import type { Members } from "./members.js";
+import { REPLICATED } from "./replicated.js";
+
+/** The pause before the members are asked again about an action in doubt. */
+const PAUSE_MS = 250;
+/** The answered keys that one request releases. */
+const RELEASED_MAX = 16;
 
 /** How fresh a read is. An index waits until the node has applied that entry. */
 export type Read = "linearizable" | "local" | number;
 
-export function callOf(operation: string, input: unknown, read: Read): Request<unknown> {
-  const freshness = typeof read === "number" ? `at-least=${read}` : read;
-  const path = `/v1/call/${operation}?${new URLSearchParams({ read: freshness })}`;
-  const body = JSON.stringify(input);
-  const isQuery = operation.startsWith("query:");
-  const isRepeatable = isQuery || countsOnce(operation, input);
-  return {
-    async send(member, connection) {
-      const output = await connection.json({ method: "POST", path, body });
+export class Call implements Request<unknown> {
+  readonly needsIdentity: boolean;
+  private readonly path: string;
+  private readonly body: string;
+  private readonly isQuery: boolean;
+  private key: string | undefined;
+  /** Whether an attempt with the key has had no answer, and no later one has settled it. */
+  private isInDoubt = false;
+
+  /** `answered` has the client's keys that the realm may forget. */
+  constructor(
+    operation: string,
+    input: unknown,
+    read: Read,
+    private readonly answered: string[],
+  ) {
+    const freshness = typeof read === "number" ? `at-least=${read}` : read;
+    this.path = `/v1/call/${operation}?${new URLSearchParams({ read: freshness })}`;
+    this.body = JSON.stringify(input);
+    this.isQuery = operation.startsWith("query:");
+    this.needsIdentity = REPLICATED.has(operation);
+  }
+
+  /** Performs the call. While it is in doubt, that is repeated until the client's timeout. */
+  async run(members: Members): Promise<unknown> {
+    const ends = performance.now() + members.settings.timeoutMs;
+    let doubt: unknown;
+    for (;;) {
+      try {
+        return await perform(members, this);
+      } catch (error) {
+        if (!this.isInDoubt) throw error;
+        // A later round may reach nobody, and its error would hide the doubt.
+        doubt ??= error;
+      }
+      if (performance.now() >= ends) throw doubt;
+      await sleep(PAUSE_MS);
+    }
+  }
+
+  async send(member: Member, connection: Connection): Promise<unknown> {
+    const { path, body } = this;
+    const headers = this.headersFor(member);
+    try {
+      const output = await connection.json({ method: "POST", path, headers, body });
+      this.settle();
       member.keep(connection);
       return output;
-    },
-    mayHaveHappened: () => !isQuery,
-    mayRepeat: () => isRepeatable,
-  };
-}
+    } catch (error) {
+      if (!connection.hasSent) throw error;
+      if (error instanceof AlthingError && !this.isFaultOfMember(error)) this.settle();
+      else this.isInDoubt = this.key !== undefined;
+      throw error;
+    }
+  }
 
-/** Whether the realm recognises this action when it comes again. */
-function countsOnce(operation: string, input: unknown): boolean {
-  // A notice has such a key too, but only its receiver looks at it.
-  if (operation === "action:jobs.dispatch.v1") return hasKey(input);
-  if (operation !== "action:jobs.dispatch_many.v1") return false;
-  const { jobs } = input as { jobs?: unknown };
-  return Array.isArray(jobs) && jobs.every(hasKey);
-}
+  isFaultOfMember(error: AlthingError): boolean {
+    // A busy member says nothing about the attempt before.
+    const isBusy = this.isInDoubt && error.retryAfterMs !== undefined;
+    return isBusy || error.kind === "unavailable";
+  }
 
-function hasKey(job: unknown): boolean {
-  return Boolean((job as { idempotency_key?: unknown } | null)?.idempotency_key);
+  mayHaveHappened(): boolean {
+    return !this.isQuery;
+  }
+
+  mayRepeat(): boolean {
+    return this.isQuery || this.key !== undefined;
+  }
+
+  private headersFor(member: Member): Record<string, string> {
+    if (!(this.needsIdentity && member.takesKeys)) {
+      if (this.isInDoubt) throw unavailable(`node at ${member.url}: takes no idempotency keys`);
+      this.key = undefined;
+      return {};
+    }
+    this.key ??= crypto.randomUUID();
+    const released = this.answered.splice(0, RELEASED_MAX).join();
+    return { "idempotency-key": this.key, "idempotency-release": released };
+  }
+
+  private settle(): void {
+    // An attempt without an answer may still be on its way, and must find the key.
+    if (this.key !== undefined && !this.isInDoubt) this.answered.push(this.key);
+    this.isInDoubt = false;
+  }
 }

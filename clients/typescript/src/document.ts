@@ -712,6 +712,11 @@ export interface Operations {
     input: components["schemas"]["ActionProgramEnableV1Input"];
     output: components["schemas"]["ActionProgramEnableV1Output"];
   };
+  /** Adds up to 1,000 rows to a contract's table, all or none. The contract does not run. Requires the grant sys/activate at the path that the input gives (program). */
+  "action:program.import.v1": {
+    input: components["schemas"]["ActionProgramImportV1Input"];
+    output: components["schemas"]["ActionProgramImportV1Output"];
+  };
   /** Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Requires the grant sys/remove at the path that the input gives (program). */
   "action:program.remove.v1": {
     input: components["schemas"]["ActionProgramRemoveV1Input"];
@@ -1432,6 +1437,16 @@ export interface Operations {
     input: components["schemas"]["QueryProgramQueryV1Input"];
     output: components["schemas"]["QueryProgramQueryV1Output"];
   };
+  /** Reads the last 100 lines that a program's queries logged on each other member. Requires the grant {program}/logs. */
+  "query:program.query_logs.v1": {
+    input: components["schemas"]["QueryProgramQueryLogsV1Input"];
+    output: components["schemas"]["QueryProgramQueryLogsV1Output"];
+  };
+  /** Lists the rows of a contract's table by key, a page at a time; also needs sys/log_read. Requires the grant sys/program_keys at the path that the input gives (program). */
+  "query:program.rows.v1": {
+    input: components["schemas"]["QueryProgramRowsV1Input"];
+    output: components["schemas"]["QueryProgramRowsV1Output"];
+  };
   /** Shows a program: its images, its owner and, on request, the number of its keys. Requires the grant sys/programs. */
   "query:program.show.v1": {
     input: components["schemas"]["QueryProgramShowV1Input"];
@@ -1919,6 +1934,8 @@ export interface components {
         ActionProgramDisableV1Output: components["schemas"]["Done"];
         ActionProgramEnableV1Input: components["schemas"]["ProgramInput"];
         ActionProgramEnableV1Output: components["schemas"]["Done"];
+        ActionProgramImportV1Input: components["schemas"]["TableImportInput"];
+        ActionProgramImportV1Output: components["schemas"]["RowsImported"];
         ActionProgramRemoveV1Input: components["schemas"]["ProgramInput"];
         ActionProgramRemoveV1Output: components["schemas"]["ProgramRemoveOutput"];
         ActionProgramRollbackV1Input: components["schemas"]["ProgramRollbackInput"];
@@ -3556,6 +3573,26 @@ export interface components {
             /** @description The ticket returned with the prepared transaction. */
             ticket: string;
         };
+        /** @description Present if a contract has refused, rather than crashed. */
+        ContractRefusal: {
+            /** @description The contract's own code, `refused` or `bad-arguments`. */
+            code: string;
+            /** @description Any JSON. */
+            data: unknown;
+        };
+        /** @description A contract's change of version that takes many entries. */
+        ContractUpgrade: {
+            /** @description Why it is undone. */
+            failure?: components["schemas"]["ShownFailure"] | null;
+            /** @description Index of the entry that began it. */
+            index: number;
+            /** @description `preparing` the tables, `migrating`, `finishing` or `undoing`. */
+            phase: string;
+            /** @description The steps so far. While finishing or undoing, those that are left. */
+            steps: number;
+            /** @description The version that it leads to. */
+            to: components["schemas"]["Image"];
+        };
         /** @description The other places that show the requested pictures and videos. */
         Copies: {
             /** @description Up to 1,000 companions in other folders or under other names. A move into a private folder takes them along. */
@@ -4210,6 +4247,7 @@ export interface components {
             kind: "invalid" | "not-found" | "denied" | "conflict" | "exhausted" | "contract-violation" | "guest-failed" | "unavailable" | "internal";
             /** @description The thing, the reason and the remedy, for people. */
             message: string;
+            refusal?: components["schemas"]["ContractRefusal"];
             /** @description Milliseconds after which it is worth trying again, if the node can tell. */
             retry_after_ms?: number;
         };
@@ -4236,6 +4274,8 @@ export interface components {
             /** @description Pass as `after` in the next call, to any member. */
             next: number;
         };
+        /** @description What an import does with a stored row that has the key of a new one. */
+        ExistingRowInput: "refuse" | "keep" | "replace";
         /** @description A key's expected current state. Set exactly one of absent, value, value_base64 and modify. */
         ExpectedInput: {
             /** @description Expect the key not to exist. Must be true if set. */
@@ -4370,6 +4410,8 @@ export interface components {
             grants?: components["schemas"]["RequestInput"][];
             /** @description Makes the extension an app, which answers HTTP requests on every member. */
             http?: components["schemas"]["HttpInput"] | null;
+            /** @description The extension runs the jobs of these types. */
+            jobs?: string[];
             /**
              * @description Resource limits.
              * @default {
@@ -5944,6 +5986,13 @@ export interface components {
             /** @description The destination file, folder or bucket. */
             to: string;
         };
+        /** @description The later work of a contract. */
+        LaterWork: {
+            /** @description Those of them whose call has failed, and will be tried again. */
+            failing: number;
+            /** @description The items that wait for their time, or for their job. */
+            waiting: number;
+        };
         /** @description The members that store a capsule's chunks. */
         Layout: {
             /** @description Distinct member ids. With erasure coding, the nth member stores the nth shard of each chunk. */
@@ -6037,6 +6086,8 @@ export interface components {
              * @default 67108864
              */
             memory_bytes_max: number;
+            /** @description The number of notices that it may send in an hour. */
+            notices_per_hour?: number;
             /**
              * @description Maximum size of an operation's input.
              * @default 1048576
@@ -6072,6 +6123,8 @@ export interface components {
              * @default 67108864
              */
             memory_bytes_max?: number;
+            /** @description The number of notices that it may send in an hour. */
+            notices_per_hour?: number;
             /**
              * @description Maximum size of an operation's input.
              * @default 1048576
@@ -6631,6 +6684,13 @@ export interface components {
         };
         /** @description A member's availability. */
         MemberPresence: "answers" | "silent" | "gone" | "leaving";
+        /** @description The lines of a program's queries on one member. */
+        MemberQueryLog: {
+            /** @description The lines, oldest first. */
+            lines: components["schemas"]["LoggedLine"][];
+            /** @description The member's id. */
+            member: number;
+        };
         /** @description The member to remove. */
         MemberRemoveInput: {
             /** @description The member id, as listed by query:member.list.v1. */
@@ -7838,6 +7898,11 @@ export interface components {
         Pong: {
             /** @description The public key whose grants apply to the caller. */
             key: string;
+            /**
+             * @description Whether the realm honours idempotency keys. It does once its upgrade has ended.
+             * @default false
+             */
+            takes_idempotency_keys: boolean;
             /** @description The input text, echoed back. */
             text: string;
             /** @description The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. */
@@ -7945,6 +8010,10 @@ export interface components {
             role?: string | null;
             /** @description The image that can be activated next. */
             staged?: components["schemas"]["Image"] | null;
+            /** @description Such an upgrade that failed and was undone, until the next one. */
+            undone?: components["schemas"]["ContractUpgrade"] | null;
+            /** @description Present while a contract's data is brought to another version: it refuses calls and queries. */
+            upgrade?: components["schemas"]["ContractUpgrade"] | null;
             /** @description Earlier images, newest first. A rollback can activate them again. */
             versions: components["schemas"]["Image"][];
         };
@@ -7969,6 +8038,8 @@ export interface components {
             kind: string;
             /** @description The program's id. */
             program: string;
+            /** @description A contract's tables, including those of earlier versions that still have rows. */
+            tables?: components["schemas"]["StoredTable"][];
             /** @description The active version. */
             version: string;
         };
@@ -8087,6 +8158,8 @@ export interface components {
             keys?: number | null;
             /** @description Whether the count was cut short. Counting stops at 100,000 keys or 64 MiB of keys and values. */
             keys_more?: boolean | null;
+            /** @description The calls and jobs that a contract has scheduled, if any. */
+            later?: components["schemas"]["LaterWork"] | null;
             /** @description Public key of the program's owner, who may manage it. */
             owner: string;
             /** @description The program's id. */
@@ -8098,8 +8171,14 @@ export interface components {
             publishers: string[];
             /** @description The role whose members may manage the program like its owner. */
             role?: string | null;
+            /** @description Number of rows in a contract's tables. Absent if there are none. */
+            rows?: number;
             /** @description The image that can be activated next. */
             staged?: components["schemas"]["Image"] | null;
+            /** @description Such an upgrade that failed and was undone, until the next one. */
+            undone?: components["schemas"]["ContractUpgrade"] | null;
+            /** @description Present while a contract's data is brought to another version: it refuses calls and queries. */
+            upgrade?: components["schemas"]["ContractUpgrade"] | null;
             /** @description Earlier images, newest first. A rollback can activate them again. */
             versions: components["schemas"]["Image"][];
         };
@@ -8379,6 +8458,11 @@ export interface components {
         QueryLogListV1Output: components["schemas"]["LogPage"];
         QueryLogVerifyV1Input: components["schemas"]["NothingInput"];
         QueryLogVerifyV1Output: components["schemas"]["Verified"];
+        /** @description The lines of a program's queries on the other members. */
+        QueryLogs: {
+            /** @description The members that have responded. */
+            members: components["schemas"]["MemberQueryLog"][];
+        };
         QueryMailAccountsV1Input: components["schemas"]["NothingInput"];
         QueryMailAccountsV1Output: components["schemas"]["MailAccountList"];
         QueryMailParseV1Input: components["schemas"]["ParseInput"];
@@ -8439,8 +8523,12 @@ export interface components {
         QueryProgramListV1Output: components["schemas"]["Programs"];
         QueryProgramLogsV1Input: components["schemas"]["ProgramLogsInput"];
         QueryProgramLogsV1Output: components["schemas"]["Lines"];
+        QueryProgramQueryLogsV1Input: components["schemas"]["DescribeInput"];
+        QueryProgramQueryLogsV1Output: components["schemas"]["QueryLogs"];
         QueryProgramQueryV1Input: components["schemas"]["QueryInput"];
         QueryProgramQueryV1Output: components["schemas"]["Answer"];
+        QueryProgramRowsV1Input: components["schemas"]["TableRowsInput"];
+        QueryProgramRowsV1Output: components["schemas"]["TableRows"];
         QueryProgramShowV1Input: components["schemas"]["ProgramShowInput"];
         QueryProgramShowV1Output: components["schemas"]["ProgramShown"];
         QueryReadingsHistoryV1Input: components["schemas"]["ReadingsHistoryInput"];
@@ -9007,6 +9095,17 @@ export interface components {
              * @default false
              */
             sign?: boolean;
+        };
+        /** @description The result of importing rows. */
+        RowsImported: {
+            /** @description Rows whose keys were new. */
+            added: number;
+            /** @description Index of the log entry. */
+            index: number;
+            /** @description Rows that changed nothing. */
+            kept: number;
+            /** @description Rows that took the place of others. */
+            replaced: number;
         };
         /** @description A policy and the path prefix that it applies to. */
         Rule: {
@@ -9723,6 +9822,8 @@ export interface components {
             output?: unknown;
             /** @description The output in base64, if it is not JSON. */
             output_base64?: string | null;
+            /** @description The `code` and `data` with which a contract has refused. */
+            refusal?: unknown;
             /** @description When to try again, in milliseconds. */
             retry_after_ms?: number | null;
         };
@@ -10197,6 +10298,15 @@ export interface components {
             /** @description The user name for the password. */
             user?: string | null;
         };
+        /** @description A table, and how much it holds. */
+        StoredTable: {
+            /** @description Its columns, key and indexes. */
+            declaration: components["schemas"]["Table"];
+            /** @description The highest number that a row has had as its key. */
+            last_id: number;
+            /** @description The number of rows. */
+            rows: number;
+        };
         /** @description Any `data` of the `data + parity` shards of a chunk are enough to rebuild it. */
         Stripe: {
             /** @description Number of data shards. */
@@ -10314,6 +10424,109 @@ export interface components {
         SwitchedDeviceList: {
             /** @description Sorted by name. */
             devices: components["schemas"]["SwitchedDevice"][];
+        };
+        /** @description A table of a contract. */
+        Table: {
+            /**
+             * @description The fields of each row.
+             * @default []
+             */
+            columns: components["schemas"]["TableColumn"][];
+            /**
+             * @description Further orders of the rows.
+             * @default []
+             */
+            indexes: components["schemas"]["TableIndex"][];
+            /**
+             * @description The columns that identify a row.
+             * @default []
+             */
+            key: string[];
+            /**
+             * @description The table's name.
+             * @default
+             */
+            name: string;
+        };
+        /** @description A field of a table's rows. */
+        TableColumn: {
+            /**
+             * @description The column's name.
+             * @default
+             */
+            name: string;
+            /**
+             * @description Whether it may be null.
+             * @default false
+             */
+            optional: boolean;
+            /**
+             * @description `integer`, `number`, `text`, `boolean` or `json`.
+             * @default
+             */
+            type: string;
+        };
+        /** @description Rows for a table. */
+        TableImportInput: {
+            /**
+             * @description What becomes of a stored row that has the same key and other values.
+             * @default refuse
+             */
+            existing?: components["schemas"]["ExistingRowInput"];
+            /**
+             * @description The highest key of an import in several calls. The contract's own rows get numbers beyond it.
+             * @default 0
+             */
+            last_id?: number;
+            /**
+             * @description The line by which an error names each row. Default: 1, 2, 3 and so on.
+             * @default []
+             */
+            lines?: number[];
+            /** @description The program's id. */
+            program: string;
+            /** @description JSON objects, each with its key. */
+            rows: unknown[];
+            /** @description The table's name. */
+            table: string;
+        };
+        /** @description An order of a table's rows. */
+        TableIndex: {
+            /**
+             * @description The columns that it sorts by.
+             * @default []
+             */
+            columns: string[];
+            /**
+             * @description The index's name.
+             * @default
+             */
+            name: string;
+            /**
+             * @description Whether no two rows may agree in them. A row with a null there is left out.
+             * @default false
+             */
+            unique: boolean;
+        };
+        /** @description A page of a table's rows. */
+        TableRows: {
+            /** @description Index of the state that was read. */
+            index: number;
+            /** @description The `after` of the next page, if there is one. */
+            next?: string | null;
+            /** @description JSON objects. */
+            rows: unknown[];
+        };
+        /** @description Selects rows of a table. */
+        TableRowsInput: {
+            /** @description The `next` of the previous page. */
+            after?: string | null;
+            /** @description Maximum number of rows to return, up to 1,000. Default: 100. */
+            limit?: number | null;
+            /** @description The program's id. */
+            program: string;
+            /** @description The table's name. */
+            table: string;
         };
         /** @description A backup that was written. */
         Taken: {
@@ -10683,8 +10896,6 @@ export interface components {
             earlier?: number;
             /** @description The first 100 older names of the destroyed files under which earlier versions remain. Only with `snapshots`. */
             earlier_paths?: string[];
-            /** @description Those of `paths` whose files had become private, and that others now see again. */
-            exposed?: string[];
             /** @description Files that were not restored because they have become private. `widen` restores them too. */
             hidden?: number;
             /** @description The first 100 of their paths. */
@@ -10855,7 +11066,7 @@ export interface components {
             snapshot?: string | null;
             /** @description Restore only the version of `path` with this UUID prefix. */
             version?: string | null;
-            /** @description For a folder, also restore the files that have become private, so that its readers see them again. */
+            /** @description Also restore the files that have become private, so that the readers of their old paths see them again. */
             widen?: boolean;
         };
         /** @description A hidden file or folder. */

@@ -8,12 +8,15 @@ export class AlthingError extends Error {
   readonly code: string | undefined;
   /** Milliseconds after which it is worth trying again, if the node can tell. */
   readonly retryAfterMs: number | undefined;
+  /** The `code` and `data` with which a contract has refused. A crash has none. */
+  readonly refusal: components["schemas"]["ContractRefusal"] | undefined;
 
   constructor(error: components["schemas"]["Error"], options?: ErrorOptions) {
     super(error.message, options);
     this.kind = error.kind;
     this.code = error.cause;
     this.retryAfterMs = error.retry_after_ms;
+    this.refusal = error.refusal;
   }
 }
 

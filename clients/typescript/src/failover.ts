@@ -18,6 +18,8 @@ export interface Request<T> {
   mayHaveHappened?(connection: Connection): boolean;
   /** Whether another attempt may follow the one that failed on `connection`. Default: yes. */
   mayRepeat?(connection: Connection): boolean;
+  /** Whether `send` must know what the member says of itself. */
+  needsIdentity?: boolean;
   signal?: AbortSignal | undefined;
 }
 
@@ -33,7 +35,7 @@ export async function perform<T>(members: Members, request: Request<T>): Promise
   for (let member = members.next(failures); member; member = members.next(failures)) {
     let connection: Connection | undefined;
     try {
-      connection = await member.take(request.signal);
+      connection = await member.take(request.signal, request.needsIdentity);
       const answer = await request.send(member, connection);
       members.served(member);
       return answer;

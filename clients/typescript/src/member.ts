@@ -22,6 +22,8 @@ export class Member {
   ownUrl: string;
   /** When it failed, or 0 if it has served since. */
   failedAt = 0;
+  /** Whether it has said that the realm honours idempotency keys. */
+  takesKeys = false;
   private greetedAt = 0;
   private readonly idle: Idle[] = [];
 
@@ -34,19 +36,21 @@ export class Member {
   }
 
   /** A connection for one request. If this fails, neither the request nor the token has left. */
-  async take(signal?: AbortSignal): Promise<Connection> {
+  async take(signal?: AbortSignal, needsIdentity = false): Promise<Connection> {
     const { url, settings, greeting } = this;
     const kept = this.kept();
     const connection = kept?.connection ?? new Connection(url, settings, greeting?.learn);
-    if (!greeting || (kept && !this.isGreetingDue(kept))) return connection;
+    const isDue = greeting ? !kept || this.isGreetingDue(kept) : needsIdentity && !this.takesKeys;
+    if (!isDue) return connection;
     try {
       const identity = await connection.identify(signal);
-      if (greeting.realm !== undefined && identity.realm !== greeting.realm) {
+      if (greeting?.realm !== undefined && identity.realm !== greeting.realm) {
         throw unavailable(`node at ${url}: does not answer for the realm of the token`);
       }
       this.greetedAt = performance.now();
       this.ownUrl = typeof identity.url === "string" ? identity.url : url;
-      greeting.learn(identity);
+      this.takesKeys = identity.takes_idempotency_keys === true;
+      greeting?.learn(identity);
       return connection;
     } catch (error) {
       connection.close();

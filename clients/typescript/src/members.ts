@@ -28,10 +28,10 @@ export type OptionalUrl = Omit<Options, "url"> & { url?: string };
 export class Members {
   /** The member that served last, or else the first one. */
   usual: Member;
+  readonly settings: Settings;
   private readonly known = new Map<string, Member>();
   private readonly url: string | undefined;
   private readonly realm: string | undefined;
-  private readonly settings: Settings;
 
   constructor({ url, token, caFile, timeoutMs = 60_000 }: OptionalUrl) {
     const contacts = contactsIn(token);
@@ -42,8 +42,8 @@ export class Members {
     const first = this.url ?? named[0];
     if (first === undefined) {
       throw invalid(
-        "token: names no member; copy the whole line that `althing token new` printed, " +
-          "or give the url of a node too",
+        "token: names no member, as when all nodes listen only on loopback; give the url of a " +
+          "node too, or copy the whole line that `althing token new` printed",
       );
     }
     const trust =

@@ -3,9 +3,8 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { callOf, type Read } from "./calls.js";
+import { Call, type Read } from "./calls.js";
 import type { components, Operations } from "./document.js";
-import { perform } from "./failover.js";
 import {
   type Downloaded,
   type GetOptions,
@@ -38,6 +37,7 @@ export type Watched =
  */
 export class Node {
   private readonly connections: Members;
+  private readonly answeredKeys: string[] = [];
 
   constructor(options: OptionalUrl) {
     this.connections = new Members(options);
@@ -62,8 +62,9 @@ export class Node {
       ? [input?: Input<Name>, options?: { read?: Read }]
       : [input: Input<Name>, options?: { read?: Read }]
   ): Promise<Output<Name>> {
-    const call = callOf(operation, input ?? {}, options?.read ?? "linearizable");
-    return (await perform(this.connections, call)) as Output<Name>;
+    const read = options?.read ?? "linearizable";
+    const call = new Call(operation, input ?? {}, read, this.answeredKeys);
+    return (await call.run(this.connections)) as Output<Name>;
   }
 
   /** Stores a file at `path`. It replaces what is there. */

@@ -17,6 +17,7 @@ import { answer, begin, fallSilent, hangUp, MockMember, refuse, SECRET, tokenOf 
 Object.assign(patience, { reach: 1_000, quiet: 50, doubt: 100 });
 
 const IN_DOUBT = { kind: "unavailable", message: /may or may not have happened/ };
+const TAKES_KEYS = { takes_idempotency_keys: true };
 /** More than the buffers of a connection hold. */
 const LARGE_BYTES = 32 << 20;
 
@@ -100,15 +101,51 @@ test("an error in doubt keeps its details", async (context) => {
   await assert.rejects(action(node), { ...IN_DOUBT, code: "why", retryAfterMs: 7 });
 });
 
-test("only an action that counts once is repeated", async (context) => {
-  const { one, two, token, client } = await realm(context);
+test("an action in doubt is repeated, and its key stays", async (context) => {
+  const { one, two, node } = await realm(context);
+  one.identity = two.identity = TAKES_KEYS;
+  const steps = [refuse("exhausted"), answer("7"), answer("8")];
   one.serve = hangUp;
-  const [keyed, bare] = [{ type: "a", idempotency_key: "a" }, { type: "a" }];
-  assert.equal(await client(token).call("action:jobs.dispatch.v1", keyed), two.url);
-  const many = "action:jobs.dispatch_many.v1";
-  assert.equal(await client(token).call(many, { jobs: [keyed] }), two.url);
-  await assert.rejects(client(token).call("action:jobs.dispatch.v1", bare), IN_DOUBT);
-  await assert.rejects(client(token).call(many, { jobs: [keyed, bare] }), IN_DOUBT);
+  two.serve = (...args) => steps.shift()?.(...args);
+  assert.equal(await action(node), 7);
+  const keys = new Set([...one.keys, ...two.keys].map(([key]) => key));
+  assert.ok(keys.size === 1 && !keys.has(undefined));
+  await action(node);
+  assert.equal(two.keys.at(-1)?.[1], "");
+});
+
+test("the next action releases an answered key", async (context) => {
+  const member = await (await realm(context)).plain();
+  member.identity = TAKES_KEYS;
+  const node = new Node({ url: member.url, token: SECRET });
+  await action(node);
+  await action(node);
+  const [first, second] = member.keys;
+  assert.equal(second?.[1], first?.[0]);
+  assert.notEqual(second?.[0], first?.[0]);
+});
+
+test("an action of one node has no key, and is not repeated", async (context) => {
+  const { one, two, node } = await realm(context);
+  one.identity = two.identity = TAKES_KEYS;
+  one.serve = hangUp;
+  await assert.rejects(node.call("action:http.request.v1", { url: one.url }), IN_DOUBT);
+  assert.deepEqual([one.keys, two.keys], [[[undefined, undefined]], []]);
+});
+
+test("a member that ignores keys gets no repeat", async (context) => {
+  const { one, two, token, caFile } = await realm(context);
+  one.identity = TAKES_KEYS;
+  one.serve = () => one.kill();
+  await assert.rejects(action(Node.fromToken(token, { caFile, timeoutMs: 1_000 })), IN_DOUBT);
+  assert.deepEqual(two.asked, []);
+});
+
+test("a contract's refusal has its code", async (context) => {
+  const { one, node } = await realm(context);
+  const error = { kind: "guest-failed", message: "no", refusal: { code: "taken", data: [7] } };
+  one.serve = (response) => response.writeHead(422).end(JSON.stringify({ error }));
+  await assert.rejects(action(node), error);
 });
 
 test("no action goes to a machine that died a while ago", async (context) => {

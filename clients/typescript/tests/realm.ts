@@ -16,6 +16,8 @@ export class MockMember {
   url = "";
   /** The requests that had the token. */
   readonly asked: { path: string | undefined; lastId: unknown }[] = [];
+  /** The idempotency key of each of those, and the keys that it released. */
+  readonly keys: [key: unknown, released: unknown][] = [];
   identity: Record<string, unknown> = {};
   serve: Serve = (response) => response.end(JSON.stringify(this.url));
   isSilent = false;
@@ -49,7 +51,10 @@ export class MockMember {
   }
 
   private handle({ url, headers }: http.IncomingMessage, response: http.ServerResponse): void {
-    if (headers.authorization) this.asked.push({ path: url, lastId: headers["last-event-id"] });
+    if (headers.authorization) {
+      this.asked.push({ path: url, lastId: headers["last-event-id"] });
+      this.keys.push([headers["idempotency-key"], headers["idempotency-release"]]);
+    }
     if (this.isSilent) return;
     response.setHeader("althing-index", "41");
     if (url === "/v1/identity") {

@@ -283,6 +283,7 @@ impl Context {
     }
 
     async fn dial_as(&self, signer: Option<SecretKey>, options: Options) -> Result<Remote> {
+        let options = Options { retries_actions: true, ..options };
         let client = Client::connect_to_any(&self.endpoints()?, signer, options).await?;
         Ok(Remote { client, out: self.out, read: self.globals.read })
     }

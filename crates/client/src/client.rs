@@ -31,8 +31,8 @@ use std::{
     },
     time::Duration,
 };
-use tokio::sync::Mutex;
-use tonic::Status;
+use tokio::sync::{Mutex, OnceCell};
+use tonic::{Extensions, Request, Status, metadata::MetadataMap};
 
 /// Maximum attempts to open a session. At least this many clients sharing a key can open sessions concurrently.
 const SESSION_OPEN_TRIES: u32 = 16;
@@ -50,6 +50,9 @@ pub struct Options {
     pub retry: RetryPolicy,
     /// A file that persists the key's session number, for short-lived programs.
     pub session_file: Option<PathBuf>,
+    /// Whether a token's replicated actions get an idempotency key, so that they can be retried. Each then takes a
+    /// second request, which releases the key.
+    pub retries_actions: bool,
 }
 
 impl Default for Options {
@@ -59,6 +62,7 @@ impl Default for Options {
             answer_timeout: Duration::from_secs(30),
             retry: RetryPolicy::default(),
             session_file: None,
+            retries_actions: false,
         }
     }
 }
@@ -80,6 +84,8 @@ pub struct Client {
     /// The session file, while this client holds its lock.
     kept: Option<KeptSession>,
     has_given_up: AtomicBool,
+    /// Whether the realm honours idempotency keys, once the node has been asked.
+    pub(crate) takes_keys: OnceCell<bool>,
     /// The actions that the client can sign itself.
     pub(crate) actions: Registry,
 }
@@ -119,6 +125,7 @@ impl Client {
             session: Mutex::default(),
             kept,
             has_given_up: AtomicBool::new(false),
+            takes_keys: OnceCell::new(),
             actions,
         })
     }
@@ -167,13 +174,19 @@ impl Client {
     /// Runs an operation. A replicated action is signed here if there is a key.
     ///
     /// Retries while the node is unavailable. Queries and signed actions are always retried. An action on behalf of a
-    /// token is retried only if the node reports that it did not start.
+    /// token is retried only if the node reports that it did not start, or with [`Options::retries_actions`].
     ///
     /// # Errors
     /// The operation's errors.
     pub async fn call(&self, operation: &str, input: Value, read: Freshness) -> Result<Value> {
         if let (Some(_), Some(action)) = (&self.key, self.actions.find(operation)) {
             return self.sign_and_run(action, input).await;
+        }
+        if self.options.retries_actions
+            && self.actions.find(operation).is_some()
+            && self.takes_keys().await?
+        {
+            return self.call_once(operation, &input).await;
         }
         let again = if operation.starts_with("query:") { is_transient } else { was_not_begun };
         self.call_remote(operation, &input, read, again).await
@@ -214,17 +227,27 @@ impl Client {
         read: Freshness,
         again: fn(&Error) -> bool,
     ) -> Result<Value> {
+        let metadata = MetadataMap::new();
+        let attempt = || self.attempt(operation, input, read, &metadata);
+        retry(self.options.retry, again, attempt).await.answer
+    }
+
+    pub(crate) async fn attempt(
+        &self,
+        operation: &str,
+        input: &Value,
+        read: Freshness,
+        metadata: &MetadataMap,
+    ) -> Result<Value> {
         let request = rpc::CallRequest {
             operation: operation.to_owned(),
             input_json: input.to_string(),
             read_json: json!(read).to_string(),
         };
-        let attempt = || async {
-            let reply = self.answer(self.stub.clone().call(request.clone())).await?;
-            serde_json::from_str(&reply.output_json)
-                .map_err(|e| Error::internal(format!("answer to {operation}: not JSON: {e}")))
-        };
-        retry(self.options.retry, again, attempt).await.answer
+        let request = Request::from_parts(metadata.clone(), Extensions::default(), request);
+        let reply = self.answer(self.stub.clone().call(request)).await?;
+        serde_json::from_str(&reply.output_json)
+            .map_err(|e| Error::internal(format!("answer to {operation}: not JSON: {e}")))
     }
 
     /// Signs `instructions` and submits them in one entry. Returns one outcome each, in order. Calls may run

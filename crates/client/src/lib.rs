@@ -8,6 +8,7 @@ mod capsule;
 mod client;
 mod endpoint;
 mod http;
+mod idempotency;
 mod kept;
 mod keystore;
 mod members;

@@ -5,6 +5,7 @@ use crate::closed::Closed;
 use crate::config::{Config, operations::Live};
 use crate::founding::FoundingGrants;
 use crate::house::{DutyRecorder, LogReaders, TaskWatch};
+use crate::later::LaterWork;
 use crate::people::People;
 use crate::plugins::Plugins;
 use crate::replaced::Replaced;
@@ -84,6 +85,7 @@ impl NodeFeatures {
         all.try_add(|node| Upgrade::new(node, dir))?;
         all.add(|node| Arc::new(FoundingGrants(node)));
         all.add(|node| Arc::new(LogReaders(node)));
+        all.add(|node| Arc::new(LaterWork(node)));
         let capsules = all.try_add(|node| Capsules::start(node, settings.for_capsules(dir)?))?;
         supplier.attach(&capsules);
         let tree = Tree::new(&capsules);

@@ -63,7 +63,7 @@ impl LastWrites {
 /// Returns the key operations that `instruction` performs if its conditions hold, or `None` for other kinds of
 /// instruction.
 fn steps(instruction: &v1::Instruction) -> Result<Option<Vec<v1::Op>>> {
-    let v1::Instruction { program_id, method, args } = instruction;
+    let v1::Instruction { program_id, method, args, .. } = instruction;
     let only = |op| vec![v1::Op { op: Some(op) }];
     Ok(Some(match (program_id.as_str(), method.as_str()) {
         (SYS, "put") => only(v1::op::Op::Put(decode(method, args)?)),

@@ -33,6 +33,7 @@ mod job_types;
 mod join;
 mod labels;
 mod last_writes;
+mod later;
 mod listen;
 mod membership;
 mod metrics;

@@ -43,6 +43,9 @@ pub const PROGRAM_REMOVE: Op<sys::ProgramInput, sys::RemoveOutput> =
     Op::new("action:program.remove.v1");
 /// Changes the owner, role or publishers of a program.
 pub const PROGRAM_RULES: Op<sys::RulesInput, Done> = Op::new("action:program.rules.v1");
+/// Adds rows to a contract's table.
+pub const PROGRAM_IMPORT: Op<sys::TableImportInput, sys::RowsImported> =
+    Op::new("action:program.import.v1");
 /// Calls a method of a program.
 pub const PROGRAM_CALL: Op<sys::CallInput, sys::CallOutput> = Op::new("action:program.call.v1");
 /// Invites a machine.

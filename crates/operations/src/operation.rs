@@ -5,7 +5,7 @@ use crate::{
     RequiredGrant, Requirement, Terms,
     descriptor::{input_schema, output_schema},
 };
-use althing_protocol::{Error, Kind, Result, json::Shape, limits, v1};
+use althing_protocol::{Error, Kind, Result, idempotency::Once, json::Shape, limits, v1};
 use futures::future::BoxFuture;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
@@ -284,10 +284,29 @@ impl Operation {
     /// # Errors
     /// Invalid input, a missing grant, or the operation's own errors.
     pub async fn run(&self, context: Context, input: Value) -> Result<Value> {
+        self.run_once(context, input, None).await
+    }
+
+    /// Like [`run`](Self::run). With `once`, a replicated action takes effect once, however often it is run.
+    ///
+    /// # Errors
+    /// Also `invalid` for a local action with `once`, since its caller would rely on that in vain.
+    pub async fn run_once(
+        &self,
+        context: Context,
+        input: Value,
+        once: Option<Once>,
+    ) -> Result<Value> {
+        let Descriptor { name, kind, replicated, .. } = &*self.descriptor;
+        if once.is_some() && *kind == OperationKind::Action && !replicated {
+            return Err(Error::invalid(format!(
+                "{name}: takes no idempotency key, because it is not replicated as one request; send it \
+                 without, and read the state before you send it again"
+            )));
+        }
         if let Some(remedy) = self.terms.remedy_unless_local
             && !context.authority.is_local(&context.caller)
         {
-            let name = &self.descriptor.name;
             return Err(Error::denied(format!(
                 "{name}: only the caller local may do this; {remedy}"
             )));
@@ -295,14 +314,17 @@ impl Operation {
         let work = |context| async move {
             match &self.body {
                 Body::Direct(run, _) => run(context, input).await,
-                Body::Replicated { .. } => self.replicate(context, input).await,
+                Body::Replicated { .. } => self.replicate(context, input, once).await,
             }
         };
         context.admit(self.terms.check, work).await
     }
 
-    async fn replicate(&self, context: Context, input: Value) -> Result<Value> {
-        let instructions = self.plan(input)?;
+    async fn replicate(&self, context: Context, input: Value, once: Option<Once>) -> Result<Value> {
+        let mut instructions = self.plan(input)?;
+        if let Some(once) = once {
+            once.mark(&mut instructions);
+        }
         let count = instructions.len();
         let outcomes = context.authority.submit(&context.caller, instructions).await?;
         if outcomes.len() != count {

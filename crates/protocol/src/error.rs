@@ -79,6 +79,8 @@ pub struct Error {
     pub retry_after_ms: Option<u64>,
     /// A machine-readable cause that is more specific than the kind, if any.
     pub cause: Option<Cause>,
+    /// The code and data of a contract that has refused, rather than crashed.
+    pub refusal: Option<Box<v1::Refusal>>,
 }
 
 /// Ignores the cause, because outcomes in the log do not store it.
@@ -108,7 +110,7 @@ impl Error {
         if message.len() > limits::ERROR_TEXT_BYTES_MAX {
             message.truncate(message.floor_char_boundary(limits::ERROR_TEXT_BYTES_MAX));
         }
-        Self { kind, message, retry_after_ms: None, cause: None }
+        Self { kind, message, retry_after_ms: None, cause: None, refusal: None }
     }
 
     /// An error from another process or from the log. Outcomes carry no `cause`, so it is inferred from the message.
@@ -151,6 +153,7 @@ impl Error {
         Self {
             retry_after_ms: self.retry_after_ms,
             cause: self.cause,
+            refusal: self.refusal.clone(),
             ..Self::new(self.kind, message)
         }
     }
@@ -179,6 +182,9 @@ impl Error {
         }
         if let Some(cause) = self.cause {
             fields["cause"] = cause.name().into();
+        }
+        if let Some(refusal) = &self.refusal {
+            fields["refusal"] = refusal.to_json();
         }
         if let Some(grant) = phrases::missing_grant(self) {
             fields["grant"] = json!(grant);
@@ -245,6 +251,7 @@ impl From<&Error> for v1::Failure {
             kind: kind.into(),
             message: error.message.clone(),
             retry_after_ms: error.retry_after_ms.unwrap_or(0),
+            refusal: error.refusal.as_deref().cloned(),
         }
     }
 }
@@ -263,7 +270,11 @@ impl From<&v1::Failure> for Error {
             v1::Kind::Internal | v1::Kind::Unspecified => Kind::Internal,
         };
         let retry = (failure.retry_after_ms > 0).then_some(failure.retry_after_ms);
-        Self { retry_after_ms: retry, ..Self::received(kind, failure.message.clone(), None) }
+        Self {
+            retry_after_ms: retry,
+            refusal: failure.refusal.clone().map(Box::new),
+            ..Self::received(kind, failure.message.clone(), None)
+        }
     }
 }
 

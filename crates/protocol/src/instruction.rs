@@ -86,7 +86,7 @@ impl v1::Op {
 impl v1::Instruction {
     /// An instruction with encoded args.
     pub fn new(program: impl Into<String>, method: impl Into<String>, args: Vec<u8>) -> Self {
-        Self { program_id: program.into(), method: method.into(), args }
+        Self { program_id: program.into(), method: method.into(), args, idempotency: None }
     }
 
     /// Checks names and sizes.

@@ -16,6 +16,7 @@ mod envelope;
 mod error;
 pub mod grant;
 mod head;
+pub mod idempotency;
 mod identity;
 mod instruction;
 pub mod jobs;
@@ -28,8 +29,10 @@ pub mod people;
 pub mod phrases;
 pub mod prefix;
 mod publish;
+mod refusal;
 mod required_grant;
 mod strict;
+pub mod tables;
 mod text;
 mod tls;
 

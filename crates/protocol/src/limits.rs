@@ -110,6 +110,39 @@ pub const MANIFEST_TEXT_BYTES_MAX: usize = 1 << 10;
 /// Entries between checkpoints.
 pub const CHECKPOINT_INTERVAL: u64 = 32_768;
 
+/// Maximum size of the data in a contract's refusal, in bytes.
+pub const REFUSAL_DATA_BYTES_MAX: usize = 4 << 10;
+/// Maximum number of tables per contract.
+pub const TABLES_MAX: usize = 64;
+/// Maximum number of columns per table.
+pub const TABLE_COLUMNS_MAX: usize = 128;
+/// Maximum number of indexes per table.
+pub const TABLE_INDEXES_MAX: usize = 16;
+/// Maximum size of a row as JSON, in bytes.
+pub const ROW_BYTES_MAX: usize = 256 << 10;
+/// Maximum number of rows that one instruction imports.
+pub const IMPORT_ROWS_MAX: usize = 1_000;
+/// Maximum number of steps in one upgrade of a contract.
+pub const UPGRADE_STEPS_MAX: u64 = 1_000_000;
+/// Maximum size of the values that one such step replaces or deletes, in bytes.
+pub const UPGRADE_STEP_BYTES_MAX: usize = 16 << 20;
+/// Maximum number of calls and jobs that a contract may have waiting.
+pub const LATER_ITEMS_MAX: u64 = 100_000;
+/// Maximum total size of those items, in bytes.
+pub const LATER_BYTES_MAX: u64 = 64 << 20;
+/// Maximum size of the args of such an item, in bytes.
+pub const LATER_ARGS_BYTES_MAX: usize = 16 << 10;
+/// Maximum length of a chain in which each item schedules the next without a pause.
+pub const LATER_HOPS_MAX: u32 = 1_024;
+/// How long the outcome of an instruction with an idempotency key is kept at least, in microseconds.
+pub const IDEMPOTENCY_US: u64 = 24 * 3_600_000_000;
+/// Maximum number of such outcomes per caller.
+pub const IDEMPOTENCY_OUTCOMES_MAX: u64 = 100_000;
+/// Maximum total size of such outcomes per caller, in bytes.
+pub const IDEMPOTENCY_BYTES_MAX: u64 = 64 << 20;
+/// Maximum number of idempotency keys that one instruction releases.
+pub const RELEASED_KEYS_MAX: usize = 256;
+
 /// Maximum length of an actor id, in bytes.
 pub const ACTOR_ID_BYTES_MAX: usize = 128;
 /// Maximum number of actors in a realm.

@@ -13,6 +13,8 @@ use ed25519_zebra::{Signature, VerificationKey};
 pub const ADD_DEVICE: &str = "people.add_device";
 /// The method that ends a device.
 pub const SIGN_OUT: &str = "people.sign_out";
+/// Followed by a person's key: a JSON object whose `title` is the name that contracts get.
+pub const TITLES: &str = "/.althing/nodes/titles/people/";
 
 const PROOF_DOMAIN: &[u8] = b"althing device v1\0";
 /// No limited device reaches the realm's settings, even if its person is an owner.

@@ -1,11 +1,13 @@
 //! Lossless conversion between our errors and gRPC statuses.
 
-use althing_protocol::{Error, Kind};
+use althing_protocol::{Error, Kind, v1};
 use std::error::Error as _;
 use tonic::{Code, Status, metadata::MetadataValue};
 
 const KIND: &str = "althing-kind";
 const CAUSE: &str = "althing-cause";
+const REFUSAL_CODE: &str = "althing-refusal-code";
+const REFUSAL_DATA: &str = "althing-refusal-data-bin";
 const RETRY_AFTER_MS: &str = "althing-retry-after-ms";
 
 /// The status for `error`.
@@ -29,7 +31,19 @@ pub fn to_status(error: &Error) -> Status {
     if let Some(ms) = error.retry_after_ms {
         metadata.insert(RETRY_AFTER_MS, ms.into());
     }
+    if let Some(refusal) = &error.refusal
+        && let Ok(code) = refusal.code.parse()
+    {
+        metadata.insert(REFUSAL_CODE, code);
+        metadata.insert_bin(REFUSAL_DATA, MetadataValue::from_bytes(refusal.data.as_bytes()));
+    }
     status
+}
+
+fn refusal_in(status: &Status) -> Option<v1::Refusal> {
+    let code = status.metadata().get(REFUSAL_CODE)?.to_str().ok()?.to_owned();
+    let data = status.metadata().get_bin(REFUSAL_DATA)?.to_bytes().ok()?;
+    Some(v1::Refusal { code, data: String::from_utf8(data.into()).ok()? })
 }
 
 /// Converts `status` to an error. For a status from the transport or a proxy, the kind indicates whether a retry makes
@@ -39,7 +53,11 @@ pub fn from_status(status: &Status) -> Error {
     let named = text(KIND).and_then(|name| Kind::ALL.into_iter().find(|kind| kind.name() == name));
     let Some(kind) = named else { return foreign(status) };
     let error = Error::received(kind, status.message(), text(CAUSE));
-    Error { retry_after_ms: text(RETRY_AFTER_MS).and_then(|ms| ms.parse().ok()), ..error }
+    Error {
+        retry_after_ms: text(RETRY_AFTER_MS).and_then(|ms| ms.parse().ok()),
+        refusal: refusal_in(status).map(Box::new),
+        ..error
+    }
 }
 
 fn foreign(status: &Status) -> Error {
@@ -93,6 +111,13 @@ mod tests {
             let error = Error::conflict("in any words").because(cause);
             assert_eq!(from_status(&to_status(&error)).cause, Some(cause));
         }
+    }
+
+    #[test]
+    fn a_refusal_round_trips() {
+        let refusal = Some(Box::new(v1::Refusal { code: "taken".into(), data: "\"ä\"".into() }));
+        let error = Error { refusal: refusal.clone(), ..Error::guest_failed("no") };
+        assert_eq!(from_status(&to_status(&error)).refusal, refusal);
     }
 
     #[test]

@@ -13,6 +13,7 @@ import { Allowed } from "./allowed.tsx";
 import { AnyMethod } from "./any-method.tsx";
 import { Compose, draftFor, jsonOf, ToJson } from "./compose.tsx";
 import { Result } from "./result.tsx";
+import { Tables } from "./tables.tsx";
 
 export function UseContract({ program }: { program: string }) {
   const { value, error } = useAnswer("query:program.describe.v1", { program });
@@ -30,6 +31,7 @@ export function UseContract({ program }: { program: string }) {
           <Methods program={program} title="Queries" way="query" methods={contract.queries} />
         </>
       )}
+      <Tables of={value?.tables ?? []} />
     </>
   );
 }

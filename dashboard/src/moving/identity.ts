@@ -19,6 +19,7 @@ export interface Identity {
   realm_url?: string;
   authority_id?: string;
   members?: Member[];
+  takes_idempotency_keys?: boolean;
 }
 
 /** The newest identity from the page's own origin, or from a member that an earlier one listed. */

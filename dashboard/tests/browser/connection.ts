@@ -51,17 +51,21 @@ export function connection(world: World): void {
       await page.context().close();
     });
 
-    test("a message whose answer is lost may have arrived", async () => {
+    test("a message whose answer is lost is sent again, and arrives once", async () => {
       const page = await world.open(world.home, "#/actors/bank");
       await page.getByLabel("Message").selectOption("open");
       await page.getByLabel("account").fill("lost");
+      let actions = 0;
       await page.route("**/v1/call", async (route) => {
-        if (!route.request().postData()?.includes("action:")) return route.continue();
+        const isAction = route.request().postData()?.includes("action:");
+        if (!isAction || ++actions > 1) return route.continue();
         await route.fetch();
         await route.abort();
       });
       await page.getByRole("button", { name: "Send" }).click();
-      await page.getByText("This may or may not have gone through.").waitFor();
+      // The ledger refuses to open an account twice.
+      await page.getByText("That was step").waitFor();
+      assert.equal(actions, 2);
       await page.getByLabel("State").getByText('"lost": 0').waitFor();
       await page.context().close();
     });

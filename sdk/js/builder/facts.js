@@ -13,7 +13,8 @@ export function factsOf({ default: program, poll, state }) {
   const { isContract, migrates } = kindOf(program);
   if (isContract) {
     const description = descriptionOf(program);
-    return { kind: "contract", migrates, usesCapsules: wanted.capsules, description };
+    const { capsules: usesCapsules, full: isFull } = wanted;
+    return { kind: "contract", migrates, usesCapsules, isFull, description };
   }
   if (isActor(program)) return { kind: "actor", migrates };
   if (isTask(program)) return { kind: "task" };

@@ -48,17 +48,20 @@ function entry(guest, exports, program = "app.default") {
     export const { ${exports} } = exported(${program});`;
 }
 
-function contract({ migrates, usesCapsules }) {
+function contract({ migrates, usesCapsules, isFull }) {
   const exports = migrates ? "apply, query, migration" : "apply, query";
-  // A realm at semantics 1 refuses the import, so only a contract that uses capsules gets it.
-  const capsules = usesCapsules
-    ? `import { capsules } from ${sdkModule("capsule-guest.js")};`
-    : "const capsules = undefined;";
+  // A realm refuses the imports of a later semantics, so only a contract that uses them gets them.
+  let [variant, optional] = ["", "const optional = {};"];
+  if (isFull) {
+    [variant, optional] = ["full-", `import { optional } from ${sdkModule("full-guest.js")};`];
+  } else if (usesCapsules) {
+    [variant, optional] = ["capsule-", `import * as optional from ${sdkModule("capsule-guest.js")};`];
+  }
   return {
     folder: "contract",
-    world: `${migrates ? "migrating-" : ""}${usesCapsules ? "capsule-" : ""}contract`,
+    world: `${migrates ? "migrating-" : ""}${variant}contract`,
     additions: [RANDOM],
-    entry: `${capsules} ${entry("guest.js", exports, "app.default, capsules")}`,
+    entry: `${optional} ${entry("guest.js", exports, "app.default, optional")}`,
   };
 }
 

@@ -3,9 +3,17 @@
 import { logDefect } from "./defects.js";
 import { ContractError, Refused, outcomeOf } from "./errors.js";
 import { finished } from "./hooks.js";
-import { encoded, parse } from "./json.js";
+import { host, runningContract, within } from "./host.js";
+import { encoded, parse, stringified } from "./json.js";
 import { object, oneOf, shown } from "./types.js";
 import { decode } from "./utf8.js";
+
+/** Marks the contracts of every copy of the SDK. */
+const BRAND = Symbol.for("althing.Contract");
+/** The start of the methods that only the contract itself may call. */
+const SCHEDULED = "later/";
+/** The query in which the node asks for the tables. */
+const DECLARATIONS = "tables/";
 
 class Method {
   constructor(args, run, about) {
@@ -17,11 +25,19 @@ class Method {
 }
 
 class Contract {
-  constructor(apply, query, migrate, about) {
-    this.sides = { apply, query };
+  [BRAND] = true;
+
+  constructor(sides, tables, migrate, about) {
+    this.sides = sides;
+    this.declarations = tables.map(declarationOf);
     this.migrate = migrate;
     this.about = textOf(about);
   }
+}
+
+function declarationOf(table) {
+  if (table?.declaration === undefined) throw new TypeError("tables: wants a list of what `table` makes");
+  return table.declaration;
 }
 
 function textOf(about = "") {
@@ -45,12 +61,17 @@ export function method(args, run, about) {
 /**
  * A contract, to be exported as the default of `app.js`: calls, queries, and, when it takes over from
  * another version of itself, `migrate(fromVersion)`, which runs once, when it is activated. `about`
- * tells people what the contract does.
+ * tells people what the contract does. `tables` lists its tables, and `scheduled` has the methods for
+ * later work, which no outside caller reaches.
  */
-export function contract({ about, calls = {}, queries = {}, migrate, ...others }) {
+export function contract(definition) {
+  const { about, tables = [], calls = {}, queries = {}, scheduled = {}, migrate, ...others } = definition;
   const [other] = Object.keys(others);
-  if (other) throw new TypeError(`a contract has about, calls, queries and migrate; not ${other}`);
-  return new Contract(methods(calls), methods(queries), migrate, about);
+  if (other) {
+    throw new TypeError(`a contract has about, tables, calls, queries, scheduled and migrate; not ${other}`);
+  }
+  const sides = { apply: methods(calls), query: methods(queries), scheduled: methods(scheduled) };
+  return new Contract(sides, tables, migrate, about);
 }
 
 function methods(from) {
@@ -64,28 +85,52 @@ function methods(from) {
 
 /** Whether this is a contract, and whether it wants to be told when it takes over. */
 export function kindOf(value) {
-  return { isContract: value instanceof Contract, migrates: value?.migrate !== undefined };
+  return { isContract: value?.[BRAND] === true, migrates: value?.migrate !== undefined };
 }
 
 /** Runs a method; whatever goes wrong is `Refused`. `args` are bytes, and so is the output. */
 export function run(contract, side, name, args) {
-  return guarded(() => {
-    const method = found(contract.sides[side], name);
+  if (side === "query" && name === DECLARATIONS) return encoded(contract.declarations, "tables");
+  return guarded(contract, () => {
+    const isScheduled = side === "apply" && name.startsWith(SCHEDULED);
+    const method = isScheduled ? scheduled(contract, name) : found(contract.sides[side], name);
     const reply = finished(name, () => method.run(values(method, name, args)));
-    return encoded(reply, "reply");
+    // Nobody reads the reply of a scheduled call, so it must not fail it.
+    return encoded(isScheduled ? null : reply, "reply");
   });
 }
 
 /** Runs the migration; whatever goes wrong is `Refused`. */
 export function migrate(contract, fromVersion) {
-  guarded(() => finished("migrate", () => contract.migrate(fromVersion)));
+  guarded(contract, () => finished("migrate", () => contract.migrate(fromVersion)));
+}
+
+/**
+ * The method and the JSON args for the host. They are checked now, since a mistake would otherwise
+ * show only when the call is due. The host adds `added` by then.
+ */
+export function scheduledCall(name, args, added = {}) {
+  const json = stringified(args, "args");
+  try {
+    found(runningContract().sides.scheduled, name).args.decode({ ...parse(json), ...added });
+  } catch (error) {
+    throw new TypeError(`scheduled method ${name}: ${error.message}`);
+  }
+  return [SCHEDULED + name, json];
+}
+
+function scheduled(contract, name) {
+  if (host().caller() !== host().program()) {
+    throw new ContractError(`${shown(name)}: only the contract itself schedules this`, "denied");
+  }
+  return found(contract.sides.scheduled, name.slice(SCHEDULED.length));
 }
 
 function found(methods, name) {
   const method = methods.get(name);
   if (method) return method;
   const there = oneOf([...methods.keys()], "there is ") || "there are none";
-  throw new ContractError(`unknown method \`${shown(name)}\`; ${there}`);
+  throw badArguments(`unknown method \`${shown(name)}\`; ${there}`);
 }
 
 function values(method, name, args) {
@@ -93,13 +138,17 @@ function values(method, name, args) {
     return method.args.decode(args.length === 0 ? {} : parse(decode(args)));
   } catch (error) {
     const text = error instanceof SyntaxError ? "no JSON" : error.message;
-    throw new ContractError(`args of ${name}: ${text}`);
+    throw badArguments(`args of ${name}: ${text}`);
   }
 }
 
-function guarded(run) {
+function badArguments(message) {
+  return new ContractError(message).withCode("bad-arguments");
+}
+
+function guarded(contract, run) {
   try {
-    return run();
+    return within(contract, run);
   } catch (error) {
     if (!(error instanceof ContractError)) logDefect(error);
     throw new Refused(outcomeOf(error), { cause: error });

@@ -5,6 +5,9 @@ import { inspect } from "./inspect.js";
 
 /** Characters of an unexpected error that become part of the outcome. */
 const MESSAGE_CHARS_MAX = 512;
+const CODE = /^[a-z0-9_-]{1,64}$/;
+/** Marks the errors of every copy of the SDK. */
+const BRAND = Symbol.for("althing.ContractError");
 
 /**
  * Refuses a call. The text becomes the outcome: name the thing, the reason and the remedy. What the
@@ -15,12 +18,30 @@ export class ContractError extends Error {
     super(message);
     this.name = "ContractError";
     this.kind = kind;
+    /** What the client gets besides the message. */
+    this.refusal = { code: kind === "guest-failed" ? "refused" : kind, data: null };
+  }
+
+  /** Sets the refusal's `code`, of `a-z 0-9 - _`, and up to 4 KiB of `data`. Gives the error. */
+  withCode(code, data = null) {
+    if (!CODE.test(code)) throw new TypeError(`code ${code}: use 1 to 64 of a-z 0-9 - _`);
+    this.refusal = { code, data };
+    return this;
+  }
+
+  get [BRAND]() {
+    return true;
+  }
+
+  static [Symbol.hasInstance](value) {
+    const isOwn = Function.prototype[Symbol.hasInstance].call(this, value);
+    return isOwn || (this === ContractError && value?.[BRAND] === true);
   }
 }
 
-/** Throws a `ContractError` with `message` unless the condition holds. */
-export function ensure(condition, message) {
-  if (!condition) throw new ContractError(message);
+/** Throws a `ContractError` with `message`, and with `code` and `data` if given, unless the condition holds. */
+export function ensure(condition, message, code = "refused", data = null) {
+  if (!condition) throw new ContractError(message).withCode(code, data);
 }
 
 /** A call that failed, with the text of its outcome. The cause is what the contract threw. */

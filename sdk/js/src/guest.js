@@ -9,6 +9,7 @@ import programs from "althing:contract/programs@0.1.0";
 import random from "wasi:random/random@0.2.12";
 import * as contracts from "./contract.js";
 import { ContractError, Refused } from "./errors.js";
+import { stringified } from "./json.js";
 import { start } from "./runtime/index.js";
 
 /** A function of the host whose error, which comes as a payload, becomes a `ContractError`. */
@@ -16,8 +17,11 @@ export function asked(call) {
   return (...args) => {
     try {
       return call(...args);
-    } catch ({ payload }) {
-      throw new ContractError(payload.message, payload.kind);
+    } catch (error) {
+      // Without a payload, the arguments did not fit the interface.
+      if (error.payload === undefined) throw error;
+      const { message, kind } = error.payload;
+      throw new ContractError(message, kind).withCode(kind);
     }
   };
 }
@@ -42,18 +46,25 @@ const guest = {
   programsQuery: asked(programs.query),
 };
 
+/** A refusal's code and data follow its message, as `wit/contract/world.wit` says. */
+function textOf({ message, cause }) {
+  if (!(cause instanceof ContractError)) return message;
+  const { code, data } = cause.refusal;
+  return `${message}\0${code}\0${stringified(data, "data")}`;
+}
+
 function answered(run) {
   try {
     return run();
   } catch (error) {
     // What the world calls an error is a text that is thrown.
-    throw (error instanceof Refused ? error.message : String(error)).toWellFormed();
+    throw (error instanceof Refused ? textOf(error) : String(error)).toWellFormed();
   }
 }
 
 /** The functions that the component exports. Called once, when it is built. */
-export function exported(contract, capsules) {
-  start({ ...guest, capsules }, random.getRandomBytes);
+export function exported(contract, optional) {
+  start({ ...guest, ...optional }, random.getRandomBytes);
   return {
     apply: (method, args) => answered(() => contracts.run(contract, "apply", method, args)),
     query: (method, args) => answered(() => contracts.run(contract, "query", method, args)),

@@ -30,7 +30,7 @@
  * The build keeps these texts and the types of the arguments with the contract.
  *
  * What holds: each call gets a fresh interpreter, as it was after the imports; variables start anew,
- * only `db` lasts. What is thrown undoes all that the call wrote and emitted, and its text becomes
+ * only `db` and tables last. What is thrown undoes all that the call wrote and emitted, and its text becomes
  * the outcome: say why with `ContractError`. Of any other error the outcome holds name and message,
  * and the log the stack (`althing program logs PROGRAM`).
  *

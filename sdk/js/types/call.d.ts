@@ -20,6 +20,8 @@ export class AlthingError extends Error {
   readonly kind: Refusal["kind"];
   /** The node's `cause`, like `disk-full`, if it names one. JavaScript keeps `cause` for the underlying exception. */
   readonly code: string | undefined;
+  /** The `code` and `data` with which a contract has refused. A crash has none. */
+  readonly refusal: Refusal["refusal"];
   /** Milliseconds after which another try may succeed, if the node can tell. */
   readonly retryAfterMs: number | undefined;
 }

@@ -74,6 +74,13 @@ export class MockHost {
   measure(series: string, value: number | null, fields?: Partial<Reading>): void;
   /** Queues an event that `contract` emitted. */
   emitFromContract(contract: string, topic: string, payload?: unknown): void;
+  /** Runs one attempt at a job, and gives its result. Its key is `job-ID`. */
+  runJob(
+    extension: Extension,
+    type: string,
+    args?: object,
+    options?: { id?: number; attempt?: number },
+  ): unknown;
   /** Delivers all waiting events. After a throw, its event waits for the next call. */
   settle(extension: Extension): void;
   /** Denies an operation to the extension. A pattern that ends with `*` stands for all names that begin so. */

@@ -76,6 +76,18 @@ export interface Other {
 
 export type Event = Change | Resync | Published | Other;
 
+/** One attempt at a job whose type is among the manifest's `jobs`. */
+export interface Job {
+  id: number;
+  type: string;
+  // biome-ignore lint/suspicious/noExplicitAny: only the job's type says what they are
+  arguments: Record<string, any>;
+  /** Counts from 1. */
+  attempt: number;
+  /** The same in each attempt, and in no other job: the idempotency key for an outside service. */
+  key: string;
+}
+
 /** One of the manifest's `schedules` is due. */
 export interface Firing {
   name: string;
@@ -150,6 +162,11 @@ export class Extension {
   /** Handles a firing of a schedule. Results and errors are treated as in `onEvent`. */
   // biome-ignore lint/suspicious/noConfusingVoidType: a handler without `return` must fit
   onSchedule(firing: Firing): Progress | void;
+  /**
+   * Runs a job, and gives its result. What it throws ends this attempt: the job is tried again after a
+   * pause, and other jobs go on. Jobs get instances of their own, beside the one for events.
+   */
+  onJob(job: Job): unknown;
   /** Handles a reading. Results and errors are treated as in `onEvent`. */
   // biome-ignore lint/suspicious/noConfusingVoidType: a handler without `return` must fit
   onReading(reading: Reading): Progress | void;

@@ -17,10 +17,14 @@ export type Kind =
 export class ContractError extends Error {
   constructor(message: string, kind?: Kind);
   readonly kind: Kind;
+  /** What the client gets besides the message. In a test, a crash has none. */
+  readonly refusal?: { code: string; data: any };
+  /** Sets the refusal's `code`, of `a-z 0-9 - _`, and up to 4 KiB of `data`. */
+  withCode(code: string, data?: unknown): this;
 }
 
-/** Throws a `ContractError` with `message` unless the condition holds. */
-export function ensure(condition: unknown, message: string): asserts condition;
+/** Throws a `ContractError` with `message`, and with `code` and `data` if given, unless the condition holds. */
+export function ensure(condition: unknown, message: string, code?: string, data?: unknown): asserts condition;
 
 /** The type of an argument: turns a value of JSON into a `T`. */
 export interface Type<T> {
@@ -97,6 +101,10 @@ export function method<F extends Fields>(
 export function contract(definition: {
   /** Tells people what the contract does. */
   about?: string;
+  /** Made by `table` of `althing/tables`. */
+  tables?: readonly { readonly declaration: unknown }[];
+  /** Run later work. No outside caller reaches them. */
+  scheduled?: Record<string, Method>;
   /** Run instructions. */
   calls?: Record<string, Method>;
   /** Answer questions; they cannot write. */

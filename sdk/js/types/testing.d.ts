@@ -59,6 +59,16 @@ export class Realm {
   callRaw(method: string, args?: Uint8Array): Uint8Array;
   /** As `query`, with bytes in and out. */
   queryRaw(method: string, args?: Uint8Array): Uint8Array;
-  /** Tells the contract that it takes over, as when it is activated. */
+  /** The rows of one of the program's tables, by key. */
+  rows(table: string): any[];
+  /** Lets the person `id` make the next calls. Each id has its own key. */
+  signIn(id: string, person?: { name?: string; roles?: string[] }): void;
+  /** The program's open jobs, by name. */
+  readonly jobs: Record<string, { type: string; arguments?: any }>;
+  /** Ends a job with a `value`, or as a dead letter with an `error`, and runs the call that waits for it. */
+  endJob(name: string, result?: { value?: unknown; error?: string }): void;
+  /** Lets `ms` pass, and runs each scheduled call at its moment. Throws if one fails. */
+  advance(ms: number): void;
+  /** Tells the contract that it takes over, as when it is activated. Runs all steps. */
   migrate(fromVersion: string): void;
 }

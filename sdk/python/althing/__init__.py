@@ -27,7 +27,7 @@ The same code runs in plain Python, against a realm in memory::
     assert realm.query("count", name="Ada") == 1
 
 **What holds.** Each call gets a fresh interpreter, as it was after the imports: globals and
-attributes start anew, only :mod:`althing.db` lasts. An exception undoes all that the call wrote and
+attributes start anew, only :mod:`althing.db` and tables last. An exception undoes all that the call wrote and
 emitted, and its text becomes the outcome: say why with :class:`Error`. Of any other exception the
 outcome holds type and message, and the log the traceback (``althing program logs PROGRAM``).
 

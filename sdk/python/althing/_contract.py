@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any, ClassVar, NamedTuple, TypeVar
 
 from althing import _args
-from althing._errors import Error, outcome_of
+from althing._errors import Error, Kind, outcome_of
 from althing._fields import Fields
 from althing._hooks import finished
 from althing._host import host
@@ -22,6 +22,12 @@ TRACEBACK_FRAMES_MAX = 16
 
 APPLY = "apply"
 QUERY = "query"
+SCHEDULED = "scheduled"
+
+#: The start of the methods that only the contract itself may call.
+_LATER = "later/"
+#: The query in which the node asks for the tables.
+_DECLARATIONS = "tables/"
 
 _MARK = "__althing_method__"
 #: Modules between an export and what the author wrote.
@@ -51,6 +57,17 @@ def query(function: _Function) -> _Function:
     return _mark(function, QUERY)
 
 
+def scheduled(function: _Function) -> _Function:
+    """Makes a method of a :class:`Contract` one for later work. No outside caller reaches it."""
+    return _mark(function, SCHEDULED)
+
+
+class Declared:
+    """A table, as an attribute of a contract."""
+
+    declaration: dict[str, Any]
+
+
 class Method(NamedTuple):
     """A method, and how it gets its arguments."""
 
@@ -74,11 +91,15 @@ class Contract:
     another version of itself may define ``migrate``: it runs once, when it is activated.
     """
 
-    __althing_methods__: ClassVar[dict[str, dict[str, Method]]] = {APPLY: {}, QUERY: {}}
+    __althing_methods__: ClassVar[dict[str, dict[str, Method]]] = {
+        APPLY: {},
+        QUERY: {},
+        SCHEDULED: {},
+    }
 
     def __init_subclass__(cls, **kwargs: Any) -> None:
         super().__init_subclass__(**kwargs)
-        methods: dict[str, dict[str, Method]] = {APPLY: {}, QUERY: {}}
+        methods: dict[str, dict[str, Method]] = {APPLY: {}, QUERY: {}, SCHEDULED: {}}
         for above in reversed(cls.__mro__):
             for name, function in vars(above).items():
                 method = getattr(function, _MARK, None)
@@ -91,6 +112,7 @@ class Contract:
 
         ``from_version`` is what the manifest of the version before says. An exception undoes
         everything, and the version before stays active. Programs may be queried, not called.
+        With :mod:`althing.migration`, it goes on in steps.
         """
         raise NotImplementedError
 
@@ -100,6 +122,30 @@ def methods_of(contract: type[Contract], side: str) -> dict[str, Method]:
     return contract.__althing_methods__[side]
 
 
+def declarations_of(contract: type[Contract]) -> list[dict[str, Any]]:
+    """The declarations of the contract's tables."""
+    found = inspect.getmembers_static(contract, lambda value: isinstance(value, Declared))
+    return [table.declaration for _, table in found]
+
+
+def scheduled_call(
+    function: Callable[..., Any], args: dict[str, Any], added: dict[str, Any]
+) -> tuple[str, str]:
+    """The method and the JSON args for the host, which adds ``added``.
+
+    They are checked now, since a mistake would otherwise show only when the call is due.
+    """
+    method = getattr(function, _MARK, None)
+    if method is None or method.side != SCHEDULED:
+        raise TypeError("later work: wants a method with `@later.scheduled`, like `self.remind`")
+    text = encode_text(args, "args")
+    try:
+        method.fields.decode({**json.loads(text), **added})
+    except Mismatch as mismatch:
+        raise TypeError(f"scheduled method {function.__name__}: {mismatch}") from None
+    return _LATER + function.__name__, text
+
+
 def migrates(contract: type[Contract]) -> bool:
     """Whether the contract wants to be told when it takes over."""
     return contract.migrate is not Contract.migrate
@@ -107,6 +153,16 @@ def migrates(contract: type[Contract]) -> bool:
 
 class Refused(Exception):
     """A call that failed, with the text of its outcome. The cause is what the contract raised."""
+
+    def text(self) -> str:
+        """The export's error. A refusal's code and data follow its message, as the WIT says."""
+        error = self.__cause__
+        if not isinstance(error, Error):
+            return str(self)
+        try:
+            return f"{self}\0{error.code}\0{encode_text(error.data, 'data')}"
+        except Error as misfit:
+            return f"{self}; {misfit.message}"
 
 
 def run(contract: type[Contract], side: str, name: str, args: bytes) -> bytes:
@@ -120,16 +176,24 @@ def migrate(contract: type[Contract], from_version: str) -> None:
 
 
 def _dispatch(contract: type[Contract], side: str, name: str, args: bytes) -> bytes:
+    if side == QUERY and name == _DECLARATIONS:
+        return encode(declarations_of(contract), "tables")
+    if side == APPLY and name.startswith(_LATER):
+        if host().caller() != host().program():
+            raise Error(f"{shown(name)}: only the contract itself schedules this", Kind.DENIED)
+        side, name = SCHEDULED, name.removeprefix(_LATER)
     methods = methods_of(contract, side)
     if name not in methods:
         there = one_of(methods, "there is ") or "there are none"
-        raise Error(f"unknown method `{shown(name)}`; {there}")
+        raise Error(f"unknown method `{shown(name)}`; {there}", code="bad-arguments")
     method = methods[name]
     try:
         values = method.fields.decode(_args.parse(args))
     except Mismatch as mismatch:
-        raise Error(f"args of {name}: {mismatch}") from None
-    return encode(finished(method.function, method.function(contract(), **values)), "reply")
+        raise Error(f"args of {name}: {mismatch}", code="bad-arguments") from None
+    reply = finished(method.function, method.function(contract(), **values))
+    # Nobody reads the reply of a scheduled call, so it must not fail it.
+    return encode(None if side == SCHEDULED else reply, "reply")
 
 
 def _migrate(contract: type[Contract], from_version: str) -> None:
@@ -167,11 +231,18 @@ def encode(value: Any, what: str) -> bytes:
     """``value`` as JSON, unless it is bytes. ``what`` names it in the error."""
     if isinstance(value, (bytes, bytearray)):
         return bytes(value)
+    return encode_text(value, what).encode()
+
+
+def encode_text(value: Any, what: str) -> str:
+    """``value`` as JSON. ``what`` names it in the error."""
     try:
         if type(value) is int:
             # A common reply, at a tenth of the fuel.
-            return str(value).encode()
-        return _JSON.encode(value).encode()
+            return str(value)
+        text = _JSON.encode(value)
+        # Half of a surrogate pair has no UTF-8.
+        return text if text.isascii() else text.encode().decode()
     except RecursionError:
         raise Error(f"{what}: nested too deep for JSON") from None
     except (TypeError, ValueError) as error:

@@ -2,11 +2,13 @@
 
 import enum
 import re
+from typing import Any
 
 #: Characters of an unexpected exception that become part of the outcome.
 MESSAGE_CHARS_MAX = 512
 
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
+_CODE = re.compile(r"[a-z0-9_-]{1,64}")
 
 
 class Kind(enum.Enum):
@@ -37,20 +39,34 @@ class Error(Exception):
 
     The text is part of the replicated state, so make it of nothing but arguments and state. What
     the host refuses is one too, and then has the host's kind.
+
+    The client also gets a ``code`` of ``a-z 0-9 - _``, by default ``refused``, and up to 4 KiB of ``data``.
     """
 
-    def __init__(self, message: str, kind: Kind = Kind.GUEST_FAILED) -> None:
+    def __init__(
+        self,
+        message: str,
+        kind: Kind = Kind.GUEST_FAILED,
+        *,
+        code: str | None = None,
+        data: Any = None,
+    ) -> None:
         super().__init__(message)
+        if code is not None and not _CODE.fullmatch(code):
+            raise ValueError(f"code {code}: use 1 to 64 of a-z 0-9 - _")
+        #: For a test or an extension, only the refusal of a contract has a code, and no crash.
+        self.code: str | None = code or ("refused" if kind is Kind.GUEST_FAILED else kind.value)
+        self.data = data
         self.message = message
         self.kind = kind
         #: The cause that the node has named for a failed operation of an extension, like ``disk-full``.
         self.cause: str | None = None
 
 
-def ensure(condition: object, message: str) -> None:
-    """Raises :class:`Error` with ``message`` unless the condition holds."""
+def ensure(condition: object, message: str, code: str | None = None, data: Any = None) -> None:
+    """Raises :class:`Error` with ``message``, ``code`` and ``data`` unless the condition holds."""
     if not condition:
-        raise Error(message)
+        raise Error(message, code=code, data=data)
 
 
 def printable(value: object) -> str:

@@ -11,6 +11,7 @@ from althing._capsules import CapsuleHost
 from althing._contract import APPLY, QUERY, Contract, Refused
 from althing._errors import Error, Kind
 from althing._host import Host, Pairs, enter
+from althing._optional import LaterHost, PeopleHost, StepHost, TableHost
 from althing._rehearsal import rehearse
 
 _T = TypeVar("_T")
@@ -25,13 +26,18 @@ def _asked(function: Callable[..., _T], *args: Any) -> _T:
         return function(*args)
     except Err as refused:
         error = refused.value
-        raise Error(error.message, Kind[error.kind.name]) from None
+        kind = Kind[error.kind.name]
+        raise Error(error.message, kind, code=kind.value) from None
 
 
 class Guest(Host):
     """The imports of the world."""
 
     capsules: CapsuleHost  # `_capsule_guest` provides it.
+    tables: TableHost  # `_full_guest` provides these.
+    later: LaterHost
+    people: PeopleHost
+    steps: StepHost
 
     def db_get(self, key: bytes) -> bytes | None:
         return _asked(db.get, key)
@@ -99,7 +105,7 @@ def _answered(run: Callable[..., _T], *args: Any) -> _T:
         return run(*args)
     except Refused as refused:
         # Any exception but this one is a trap.
-        raise Err(str(refused)) from None
+        raise Err(refused.text()) from None
 
 
 def exports(contract: type[Contract]) -> tuple[type, type]:

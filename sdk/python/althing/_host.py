@@ -3,6 +3,7 @@
 from typing import Protocol, cast
 
 from althing._capsules import CapsuleHost
+from althing._optional import LaterHost, PeopleHost, StepHost, TableHost
 
 Pairs = list[tuple[bytes, bytes]]
 
@@ -12,6 +13,11 @@ class Host(Protocol):
 
     #: In a component, only the worlds with the import ``capsules`` have this attribute.
     capsules: CapsuleHost
+    #: And only the world ``full-contract`` has these.
+    tables: TableHost
+    later: LaterHost
+    people: PeopleHost
+    steps: StepHost
 
     def db_get(self, key: bytes) -> bytes | None: ...
     def db_put(self, key: bytes, value: bytes) -> None: ...

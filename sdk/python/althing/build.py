@@ -67,6 +67,13 @@ import althing._capsule_guest
 althing._capsule_guest.provide()
 """
 
+_FULL = """\
+import althing._full_guest
+
+althing._full_guest.provide()
+"""
+_FULL_MODULES = ["althing.later", "althing.migration", "althing.people", "althing.tables"]
+
 _ACTOR = """\
 import althing._actor_guest
 
@@ -165,7 +172,9 @@ def _target(program: Program) -> tuple[str, str]:
     if issubclass(program, Interpreter):
         return _INTERPRETER, "python-plugin"
     migrating = "migrating-" if _contract.migrates(program) else ""
-    # A realm at semantics 1 refuses the import, so only a contract that uses capsules gets it.
+    # A realm refuses the imports of a later semantics, so only a contract that uses them gets them.
+    if any(module in sys.modules for module in _FULL_MODULES):
+        return _FULL + _CAPSULES + _CONTRACT, f"{migrating}full-contract"
     if "althing.capsules" in sys.modules:
         return _CAPSULES + _CONTRACT, f"{migrating}capsule-contract"
     return _CONTRACT, f"{migrating}contract"

@@ -13,6 +13,7 @@ from althing.extension import (
     Error,
     Event,
     Extension,
+    Job,
     Kind,
     Limits,
     Other,
@@ -132,3 +133,15 @@ class Mock(unittest.TestCase):
         host = MockHost()
         self.assertRaisesRegex(AssertionError, "not done", host.settle, host.start(Greedy))
         self.assertRaisesRegex(TypeError, "returned a str", host.settle, host.start(Vague))
+
+
+class Jobs(unittest.TestCase):
+    def test_what_a_job_returns_is_its_result(self) -> None:
+        class Echo(Extension):
+            def on_job(self, job: Job) -> Any:
+                return job.arguments.get("value")
+
+        host = MockHost()
+        for value in (None, [7]):
+            job = Job("echo", {"value": value}, "key")
+            self.assertEqual(host.run_job(host.start(Echo), job), value)

@@ -12,9 +12,9 @@ pub mod migrating {
     include!("bindings/migrating.rs");
 }
 
-/// An additional import for contracts, available since semantics 2.
-pub mod capsules {
-    include!("bindings/capsules.rs");
+/// The imports that later semantics have added. A contract has only those that it uses.
+pub mod optional {
+    include!("bindings/optional.rs");
 }
 
 /// The imports and exports of the world `described-actor`. That world is not used directly, because it imports a types

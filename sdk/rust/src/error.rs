@@ -1,3 +1,4 @@
+use serde_json::Value;
 use std::{fmt, io};
 
 /// A `Result` whose error type defaults to [`Error`].
@@ -35,6 +36,8 @@ pub struct Error {
     kind: Kind,
     message: String,
     cause: Option<String>,
+    /// A code, and data as JSON.
+    refusal: Option<Box<(String, String)>>,
 }
 
 impl Error {
@@ -44,7 +47,22 @@ impl Error {
     }
 
     pub(crate) fn of(kind: Kind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), cause: None }
+        Self { kind, message: message.into(), cause: None, refusal: None }
+    }
+
+    /// Sets what a contract's client gets besides the message: a `code` of `a-z 0-9 - _`, and up to 4 KiB of `data`.
+    /// Without this, the code is `refused`, or the kind of the host's error.
+    #[must_use]
+    pub fn with_code(self, code: &str, data: impl Into<Value>) -> Self {
+        Self { refusal: Some(Box::new((code.into(), data.into().to_string()))), ..self }
+    }
+
+    /// The contract's caller has sent an unknown method, or arguments that do not fit.
+    pub(crate) fn bad_arguments(message: String) -> Self {
+        Self {
+            refusal: Some(Box::new(("bad-arguments".into(), "null".into()))),
+            ..Self::new(message)
+        }
     }
 
     /// Sets the error's [cause](Self::cause). Intended for mock responses in tests.
@@ -63,6 +81,13 @@ impl Error {
         self.cause.as_deref()
     }
 
+    /// The code and data of a refusal, as an extension gets them from a contract. A crash has none.
+    pub fn refusal(&self) -> Option<(&str, Value)> {
+        self.refusal
+            .as_deref()
+            .map(|(code, data)| (code.as_str(), data.parse().unwrap_or_default()))
+    }
+
     /// Returns the error message.
     pub fn message(&self) -> &str {
         &self.message
@@ -70,6 +95,23 @@ impl Error {
 
     pub(crate) fn into_text(self) -> String {
         self.message
+    }
+
+    /// The error of a contract's export, as `wit/contract/world.wit` describes it. A defect is no refusal.
+    pub(crate) fn into_outcome(self) -> String {
+        let (code, data) = match (self.refusal.as_deref(), self.kind) {
+            (Some((code, data)), _) => (code.as_str(), data.as_str()),
+            (None, Kind::GuestFailed) => ("refused", "null"),
+            (None, Kind::Invalid) => ("invalid", "null"),
+            (None, Kind::NotFound) => ("not-found", "null"),
+            (None, Kind::Denied) => ("denied", "null"),
+            (None, Kind::Conflict) => ("conflict", "null"),
+            (None, Kind::Exhausted) => ("exhausted", "null"),
+            (None, Kind::ContractViolation | Kind::Unavailable | Kind::Internal) => {
+                return self.message;
+            }
+        };
+        [&self.message, code, data].join("\0")
     }
 }
 

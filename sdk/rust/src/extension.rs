@@ -45,6 +45,7 @@ mod event;
 #[doc(hidden)]
 pub mod guest;
 mod household;
+mod job;
 mod mail;
 #[rustfmt::skip]
 pub mod ops;
@@ -59,6 +60,7 @@ pub use client::{Client, Host, Operation, Optional};
 pub use config::{Config, Limits};
 pub use event::{Change, ChangeKind, Event, Progress};
 pub use household::{Firing, Reading};
+pub use job::Job;
 pub use mail::{MailSource, extract_pdf};
 pub use ops::{Entry, EntryPage, OcrOutput, Published};
 pub use serde_json;
@@ -98,6 +100,14 @@ pub trait Extension: Sized {
         Ok(Progress::Done)
     }
 
+    /// Runs a job, and returns its result. Jobs get instances of their own, beside the one for events.
+    ///
+    /// # Errors
+    /// An error ends this attempt. The job is tried again after a pause, and other jobs go on.
+    fn on_job(&mut self, _client: &Client, job: Job) -> Result<serde_json::Value> {
+        Err(format!("job type {}: the extension has no `on_job`", job.job_type).into())
+    }
+
     /// Runs on graceful shutdown.
     fn cleanup(self, _client: &Client) {}
 }
@@ -110,6 +120,12 @@ fn deliver(extension: &mut impl Extension, client: &Client, event: Event) -> Res
         }
         Event::Other { topic, payload } if topic == Reading::TOPIC => {
             extension.on_reading(client, serde_json::from_str(&payload)?)
+        }
+        Event::Other { topic, payload } if topic == Job::TOPIC => {
+            let result = extension.on_job(client, serde_json::from_str(&payload)?)?;
+            client
+                .call(Job::ANSWER, &serde_json::json!({ "value": result }))
+                .map(|()| Progress::Done)
         }
         event => extension.on_event(client, event),
     }

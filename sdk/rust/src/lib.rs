@@ -51,7 +51,7 @@
 //! assert_eq!(realm.query::<Greeter>("count", r#"{"name":"Ada"}"#).unwrap(), 1);
 //! ```
 //!
-//! **Guarantees.** Each call gets a fresh instance: `static`s are reset, and only [`db`] persists. An error or panic
+//! **Guarantees.** Each call gets a fresh instance: `static`s are reset, and only [`db`] and [`tables`] persist. An error or panic
 //! rolls back the call's writes and events. A panic also costs the whole fuel limit, and its message goes to the log
 //! (`althing program logs PROGRAM`).
 //!
@@ -74,12 +74,15 @@ pub mod events;
 #[cfg(feature = "extension")]
 pub mod extension;
 mod host;
+pub mod later;
 pub mod log;
 #[cfg(target_arch = "wasm32")]
 mod memory;
 mod message;
+pub mod migration;
 #[cfg(target_arch = "wasm32")]
 mod panics;
+pub mod people;
 #[cfg(any(feature = "placement", not(target_arch = "wasm32")))]
 pub mod placement;
 #[cfg(any(feature = "plugin", not(target_arch = "wasm32")))]
@@ -89,6 +92,7 @@ pub mod programs;
 pub mod schema;
 #[doc(hidden)]
 pub mod source;
+pub mod tables;
 #[cfg(any(feature = "task", not(target_arch = "wasm32")))]
 pub mod task;
 #[cfg(not(target_arch = "wasm32"))]
@@ -107,6 +111,9 @@ pub trait Contract {
     /// The query enum, declared with [`methods!`].
     type Query: serde::de::DeserializeOwned;
 
+    /// The contract's [tables].
+    const TABLES: &'static [tables::Declaration] = &[];
+
     /// Runs an instruction. An error undoes everything the call did, and its text becomes the
     /// outcome.
     ///
@@ -119,6 +126,14 @@ pub trait Contract {
     /// # Errors
     /// If the contract rejects the query.
     fn query(query: Self::Query) -> Result<Reply>;
+
+    /// Runs what the contract has scheduled for [later]. No outside caller reaches this.
+    ///
+    /// # Errors
+    /// An error undoes the call, and it is repeated after a pause.
+    fn scheduled(_due: later::Due) -> Result<()> {
+        Err(Error::new("the contract schedules work; implement `Contract::scheduled`"))
+    }
 }
 
 /// Declares an enum of methods. Each variant is a method, named in `snake_case`, and its fields are the arguments.
@@ -149,7 +164,7 @@ pub trait Migrate {
     /// this runs once for each change of version. Before that, a rollback also calls it on the restored version.
     ///
     /// An error rolls everything back, and the previous version stays active. A migration may query other [`programs`],
-    /// but not call them.
+    /// but not call them. With [`migration`], it goes on in steps.
     ///
     /// # Errors
     /// If the data cannot be migrated from that version.
@@ -221,20 +236,24 @@ macro_rules! __guest {
 #[doc(hidden)]
 pub fn __apply<C: Contract>(method: &str, args: &[u8]) -> Result<Vec<u8>, String> {
     host::enter_contract();
-    message::decode(method, args)
-        .and_then(C::apply)
-        .map(Reply::into_bytes)
-        .map_err(Error::into_text)
+    let reply = match method.starts_with(later::PREFIX) {
+        true => later::Due::decode(method, args).and_then(C::scheduled).and_then(reply),
+        false => message::decode(method, args).and_then(C::apply),
+    };
+    reply.map(Reply::into_bytes).map_err(Error::into_outcome)
 }
 
 /// Implements the `query` export for [`contract!`].
 #[doc(hidden)]
 pub fn __query<C: Contract>(method: &str, args: &[u8]) -> Result<Vec<u8>, String> {
     host::enter_contract();
-    message::decode(method, args)
-        .and_then(C::query)
-        .map(Reply::into_bytes)
-        .map_err(Error::into_text)
+    let reply = match method {
+        tables::DECLARATIONS => {
+            reply(Vec::from_iter(C::TABLES.iter().map(|table| table.to_json())))
+        }
+        _ => message::decode(method, args).and_then(C::query),
+    };
+    reply.map(Reply::into_bytes).map_err(Error::into_outcome)
 }
 
 /// Implements the `migrate` export for [`contract!`].

@@ -41,9 +41,9 @@ pub(crate) fn decode<T: DeserializeOwned>(method: &str, args: &[u8]) -> Result<T
         match text.strip_prefix("unknown variant ") {
             Some(rest) if error.classify() == serde_json::error::Category::Data => {
                 let rest = rest.replacen(", expected", "; there is", 1);
-                Error::new(format!("unknown method {rest}"))
+                Error::bad_arguments(format!("unknown method {rest}"))
             }
-            _ => Error::new(format!("args of {method}: {text}")),
+            _ => Error::bad_arguments(format!("args of {method}: {text}")),
         }
     })
 }

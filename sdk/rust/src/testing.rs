@@ -5,12 +5,16 @@
 //! [`Capsules`].
 
 mod capsules;
+pub(crate) mod later;
+pub(crate) mod people;
 mod stage;
+pub(crate) mod steps;
+pub(crate) mod tables;
 
 pub use capsules::Capsules;
 pub use stage::{Letter, Sent, Stage};
 
-use crate::{Contract, Migrate, log::Level};
+use crate::{Contract, Migrate, log::Level, people::Person};
 use serde_json::Value;
 use std::{cell::RefCell, collections::BTreeMap};
 
@@ -60,12 +64,25 @@ pub struct Realm {
     pub logs: Vec<(Level, String)>,
     /// The files of the realm.
     pub capsules: Capsules,
+    /// The code and data with which the last call or query was refused.
+    pub refusal: Option<(String, Value)>,
+    kept: Kept,
+    /// Those who have signed in, with their roles, by key.
+    people: BTreeMap<[u8; 32], (Person, Vec<String>)>,
+    cursors: steps::Cursors,
     mode: Mode,
     /// Whether the running call is a part of an instruction or a migration.
     is_entry: bool,
     others: BTreeMap<String, Other>,
     /// The stack of calling programs, outermost first.
     waiting: Vec<String>,
+}
+
+/// What the node keeps for the programs, besides their keyspaces.
+#[derive(Clone, Debug, Default)]
+struct Kept {
+    tables: tables::Tables,
+    later: later::Items,
 }
 
 /// The kind of the running call.
@@ -107,7 +124,10 @@ impl Realm {
     /// When the output is not JSON.
     pub fn apply<C: Contract>(&mut self, method: &str, args: &str) -> Result<Value, String> {
         self.context.index += 1;
-        self.all_or_nothing(Mode::Apply, || crate::__apply::<C>(method, args.as_bytes())).map(json)
+        self.declare::<C>();
+        let output =
+            self.all_or_nothing(Mode::Apply, || crate::__apply::<C>(method, args.as_bytes()));
+        self.conclude(output)
     }
 
     /// Like [`Self::apply`], but declares `capsules` by path or id. This is required to open them or to create new
@@ -127,13 +147,39 @@ impl Realm {
         output
     }
 
-    /// Runs the contract's migration from `from_version`.
+    /// Runs the contract's migration from `from_version`, with all its steps. If it has tables, call
+    /// [`declare`](Self::declare) first.
     ///
     /// # Errors
     /// The contract's error message. All changes except logs are rolled back.
     pub fn migrate<C: Migrate>(&mut self, from_version: &str) -> Result<(), String> {
         self.context.index += 1;
-        self.all_or_nothing(Mode::Migrate, || crate::__migrate::<C>(from_version))
+        self.all_or_nothing(Mode::Migrate, || {
+            steps::run_all(|| crate::__migrate::<C>(from_version))
+        })
+    }
+
+    /// Takes over the tables of `C`, as each of its calls and queries does.
+    pub fn declare<C: Contract>(&mut self) {
+        self.kept.tables.declare(&self.context.program, C::TABLES);
+    }
+
+    /// The rows of one of the contract's tables, by key.
+    ///
+    /// # Panics
+    /// If no call has declared it.
+    pub fn rows(&self, table: &str) -> Vec<Value> {
+        let rows = self.kept.tables.rows(&self.context.program, table);
+        rows.unwrap_or_else(|| panic!("table {table}: is not declared"))
+    }
+
+    fn conclude(&mut self, output: Result<Vec<u8>, String>) -> Result<Value, String> {
+        self.refusal = None;
+        output.map(json).map_err(|text| {
+            let message;
+            (message, self.refusal) = split_refusal(&text);
+            message.to_owned()
+        })
     }
 
     fn all_or_nothing<T>(
@@ -141,11 +187,11 @@ impl Realm {
         mode: Mode,
         call: impl FnOnce() -> Result<T, String>,
     ) -> Result<T, String> {
-        let before = (self.db.clone(), self.others.clone(), self.events.clone());
+        let before = (self.db.clone(), self.others.clone(), self.events.clone(), self.kept.clone());
         let holds = self.capsules.holds.clone();
         let output = self.enter(mode, call);
         if output.is_err() {
-            (self.db, self.others, self.events) = before;
+            (self.db, self.others, self.events, self.kept) = before;
             self.capsules.holds = holds;
         }
         output
@@ -154,6 +200,7 @@ impl Realm {
     /// Registers `C` as `id`, with an empty keyspace, so that the program under test can call it.
     pub fn register<C: Contract>(&mut self, id: &str) {
         let (apply, query): (Entry, Entry) = (crate::__apply::<C>, crate::__query::<C>);
+        self.kept.tables.declare(id, C::TABLES);
         self.others.insert(id.to_owned(), Other { db: Db::new(), apply, query });
     }
 
@@ -176,7 +223,9 @@ impl Realm {
     /// # Panics
     /// When the output is not JSON.
     pub fn query<C: Contract>(&mut self, method: &str, args: &str) -> Result<Value, String> {
-        self.enter(Mode::Query, || crate::__query::<C>(method, args.as_bytes())).map(json)
+        self.declare::<C>();
+        let output = self.enter(Mode::Query, || crate::__query::<C>(method, args.as_bytes()));
+        self.conclude(output)
     }
 
     /// Runs `call` with this realm as the host of the thread.
@@ -199,10 +248,18 @@ fn json(output: Vec<u8>) -> Value {
     serde_json::from_slice(&output).expect("the output is JSON")
 }
 
-pub(crate) mod host {
-    pub(crate) use super::capsules::host as capsules;
+/// Takes the code and data off the end of a contract's error, as the node does.
+fn split_refusal(text: &str) -> (&str, Option<(String, Value)>) {
+    match Vec::from_iter(text.rsplitn(3, '\0'))[..] {
+        [data, code, message] => (message, Some((code.into(), data.parse().unwrap_or_default()))),
+        _ => (text, None),
+    }
+}
 
-    use super::{CURRENT, Context, Mode, Realm};
+pub(crate) mod host {
+    pub(crate) use super::{capsules::host as capsules, later, people, steps, tables};
+
+    use super::{CURRENT, Context, Mode, Realm, split_refusal};
     use crate::{
         Error, Kind, Result,
         context::Caller,
@@ -319,7 +376,12 @@ pub(crate) mod host {
         // Save the state to restore if the callee fails, and the caller's own state.
         let (run, before, own) = with(|realm| {
             check_call(realm, program, mode)?;
-            let before = (realm.others.clone(), realm.events.len(), realm.capsules.holds.clone());
+            let before = (
+                realm.others.clone(),
+                realm.events.len(),
+                realm.capsules.holds.clone(),
+                realm.kept.clone(),
+            );
             let Some(other) = realm.others.get_mut(program) else {
                 let text = format!("program {program}: not registered in this test realm");
                 return Err(Error::of(Kind::NotFound, text));
@@ -340,7 +402,7 @@ pub(crate) mod host {
             (db, context.program, context.caller, *mode, capsules.handles) = own;
             let callee_db = mem::replace(&mut realm.db, db);
             realm.waiting.pop();
-            let (others, events, holds) = before;
+            let (others, events, holds, kept) = before;
             match &output {
                 Ok(_) => {
                     if let Some(other) = realm.others.get_mut(program) {
@@ -348,13 +410,15 @@ pub(crate) mod host {
                     }
                 }
                 Err(_) => {
-                    realm.others = others;
+                    (realm.others, realm.kept) = (others, kept);
                     realm.events.truncate(events);
                     realm.capsules.holds = holds;
                 }
             }
         });
-        output.map_err(|text| Error::of(Kind::GuestFailed, format!("{program}: {text}")))
+        output.map_err(|text| {
+            Error::of(Kind::GuestFailed, format!("{program}: {}", split_refusal(&text).0))
+        })
     }
 
     fn check_call(realm: &Realm, program: &str, mode: Mode) -> Result<()> {

@@ -30,6 +30,7 @@
 //!   ingest     e  a tree of files
 //!   memory     g  memory, start, size
 //!   contracts  i  calls in each language, and image startup time
+//!   tables     R  an import vs. a hand-written one; migrations of two sizes
 //!   cluster    j  three nodes: writes, reads, failover, catch-up
 //!   actors     k  messages to actors, in the sandbox, the machine and a node
 //!   drivers    l  plugins: memory, start, polls, reloads; readings into three nodes, and from a spoke
@@ -73,6 +74,7 @@ mod restart;
 mod s3;
 mod seaweed;
 mod table;
+mod tables;
 mod tiles;
 mod timeline;
 mod tokens;
@@ -132,6 +134,7 @@ const SECTIONS: &[(char, &str)] = &[
     ('y', "restore"),
     ('z', "programs"),
     ('A', "apps"),
+    ('R', "tables"),
     ('T', "tiles"),
     ('L', "timeline"),
     ('W', "webdav"),
@@ -146,7 +149,7 @@ struct Args {
     /// The sections to run, by name or as letters like `abh`: aims (or its parts programs, apps,
     /// keys-3, keys-1, tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
     /// contracts, cluster, actors, drivers, watch, capsules, extensions, jobs, placement, backup,
-    /// tiles, house, timeline, webdav [default: all]
+    /// tables, tiles, house, timeline, webdav [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Run at a tenth of the size; results are not comparable
@@ -352,6 +355,7 @@ fn run(args: &Args) -> Result<()> {
         ("q", jobs::run),
         ("s", backup::run),
         ("t", house::run),
+        ("R", tables::run),
         ("T", tiles::run),
         ("L", timeline::run),
         ("W", webdav::run),

@@ -91,6 +91,19 @@ const CONTRACT: Shape = Shape {
         ("$create", "capsules", "create", "(param i32)"),
         ("$write", "capsules", "write", "(param i32 i32 i32 i32)"),
         ("$finish", "capsules", "finish", "(param i32 i32)"),
+        ("$get_row", "tables", "get", "(param i32 i32 i32 i32 i32)"),
+        ("$insert_row", "tables", "insert", "(param i32 i32 i32 i32 i32)"),
+        ("$put_row", "tables", "put", "(param i32 i32 i32 i32 i32)"),
+        ("$update_row", "tables", "update", "(param i32 i32 i32 i32 i32 i32 i32)"),
+        ("$delete_row", "tables", "delete", "(param i32 i32 i32 i32 i32)"),
+        ("$page_rows", "tables", "page", "(param i32 i32 i32 i32 i32)"),
+        ("$later_call", "later", "call", "(param i32 i32 i64 i32 i32 i32 i32 i32)"),
+        ("$later_job", "later", "job", "(param i32 i32 i32 i32 i32 i32 i32 i32 i32)"),
+        ("$later_cancel", "later", "cancel", "(param i32 i32 i32)"),
+        ("$person", "people", "caller", "(param i32)"),
+        ("$has_role", "people", "has-role", "(param i32 i32) (result i32)"),
+        ("$step_cursor", "steps", "cursor", "(param i32)"),
+        ("$continue_at", "steps", "continue-at", "(param i32 i32 i32)"),
     ],
     prelude: include_str!("../guests/prelude-contract.wat"),
 };
@@ -139,8 +152,10 @@ fn component(text: &str, corpus: &Corpus) -> Result<Vec<u8>> {
         .collect();
     let module = wat::parse_str(format!("(module {imports} {PRELUDE} {} {text})", shape.prelude))?;
     let migrating = if text.contains("/migration@") { "migrating-" } else { "" };
-    let with_capsules = if imports.contains("/capsules@") { "capsule-" } else { "" };
-    let world = format!("{migrating}{with_capsules}{package}");
+    let variants = [("/tables@", "full-"), ("/capsules@", "capsule-")];
+    let variant =
+        variants.iter().find(|(import, _)| imports.contains(import)).map_or("", |it| it.1);
+    let world = format!("{migrating}{variant}{package}");
     encode(module, &world, &corpus.root.join("wit").join(package))
 }
 

@@ -208,8 +208,10 @@ fn index(fences: &Fences, step: &str) -> Result<u64> {
     fences.get(step).copied().with_context(|| format!("no step is named {step}"))
 }
 
-fn variant<T: Into<i32>>(word: &str, named: fn(&str) -> Option<T>) -> Result<i32> {
-    named(&word.to_uppercase()).map(Into::into).with_context(|| format!("job.proto has no {word}"))
+pub(crate) fn variant<T: Into<i32>>(word: &str, named: fn(&str) -> Option<T>) -> Result<i32> {
+    named(&word.to_uppercase())
+        .map(Into::into)
+        .with_context(|| format!("the protocol has no choice {word}"))
 }
 
 fn puts(pairs: Pairs) -> v1::Txn {

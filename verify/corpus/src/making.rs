@@ -3,14 +3,18 @@
 use crate::{
     Corpus,
     capsules::Known,
-    jobs::Fences,
+    jobs::{Fences, variant},
     log::{Log, LogBuilder, Step, key},
     scenario::{
         Bytes, Comparison, Condition, Device, Flaw, Grant, Instruction, Member, Op, Package, Rules,
         Scenario, Swap, Text, Topic,
     },
 };
-use althing_protocol::{Hash, ImageClaim, JoinToken, SYS, actor, people, sys, v1};
+use althing_protocol::{
+    Hash, ImageClaim, JoinToken, SYS, actor,
+    idempotency::{IdempotencyKey, Once},
+    people, sys, tables, v1,
+};
 use anyhow::{Context, Result, bail};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use std::collections::BTreeMap;
@@ -79,6 +83,11 @@ impl ScenarioCompiler {
         if instructions.is_empty() {
             bail!("wants one of run, replay, query, read, decide and tick");
         }
+        if let Some(key) = &step.key {
+            let parse = |key: &String| IdempotencyKey::parse(key.as_bytes());
+            let released = step.release.iter().map(parse).collect::<Result<_, _>>()?;
+            Once { key: parse(key)?, released }.mark(&mut instructions);
+        }
         let author = step.author.as_str();
         let session = step.session.as_str();
         let mut envelope = self.log.envelope(author, session, step.sequence, instructions);
@@ -144,6 +153,18 @@ impl ScenarioCompiler {
             I::Enable { program } => sys::enable(program),
             I::Remove { program } => sys::remove(program),
             I::Rules(rules) => rules.get(),
+            I::Import { program, table, rows, existing } => {
+                let line =
+                    |(number, row): (u64, &String)| v1::TableLine { number, row: row.clone() };
+                let existing = existing.as_deref().unwrap_or("refuse");
+                tables::import(&v1::TableImport {
+                    program: program.clone(),
+                    table: table.clone(),
+                    lines: (1..).zip(rows).map(line).collect(),
+                    existing: variant(existing, v1::table_import::Existing::from_str_name)?,
+                    last_id: 0,
+                })
+            }
             I::Invite { invite, role, expires_us } => sys::member_invite(&v1::MemberInvite {
                 invite: key(invite).public().0.to_vec(),
                 role: role.parse::<v1::MemberRole>()?.into(),

@@ -47,6 +47,11 @@ pub(crate) struct Text {
     pub(crate) run: Vec<Instruction>,
     /// Overrides the first instruction's sequence number.
     pub(crate) sequence: Option<u64>,
+    /// The idempotency key of the instructions.
+    pub(crate) key: Option<String>,
+    /// Earlier keys that this one releases.
+    #[serde(default)]
+    pub(crate) release: Vec<String>,
     /// A defect to inject into the envelope.
     pub(crate) flaw: Option<Flaw>,
     /// The entry's `semantics` field, which the intake sets when switching semantics.
@@ -185,6 +190,12 @@ pub(crate) enum Instruction {
         program: String,
     },
     Rules(Rules),
+    Import {
+        program: String,
+        table: String,
+        rows: Vec<String>,
+        existing: Option<String>,
+    },
     Invite {
         invite: String,
         role: String,

@@ -27,8 +27,23 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     run(biome.args(["lint", "--error-on-warnings"]).args(files("js", &["*.js", "*.ts"])?))?;
     lint_probes(checkers)?;
     lint_foreign_apps(checkers)?;
-    let peers = root().join("verify/bench/peers");
-    run(page_tool("biome", &peers)?.args(["lint", "--error-on-warnings", "."]))
+    lint_bookings(checkers, scratch)?;
+    let bench = root().join("verify/bench");
+    run(page_tool("biome", &bench)?.args(["lint", "--error-on-warnings", "peers", "contracts"]))
+}
+
+/// Checks the manual's booking rules, and the contract that is tested beside them.
+fn lint_bookings(checkers: &Path, scratch: &Path) -> Result<()> {
+    let example = root().join("docs/examples/booking");
+    let mut mypy = Command::new(checkers.join("mypy"));
+    mypy.args(["--strict", "--follow-imports=silent", "app.py", "--cache-dir"]);
+    mypy.arg(scratch.join("mypy-booking")).env("MYPYPATH", root().join("sdk/python"));
+    run(mypy.current_dir(&example))?;
+    run(Command::new(checkers.join("ruff")).args(["check", "--no-cache"]).current_dir(&example))?;
+    for dir in [example, root().join("crates/cli/tests/sdk/booking")] {
+        run(page_tool("biome", &dir)?.args(["lint", "--error-on-warnings", "."]))?;
+    }
+    Ok(())
 }
 
 /// Lints the probe programs used by the SDK behaviour tests.

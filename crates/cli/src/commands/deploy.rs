@@ -2,7 +2,7 @@
 
 use super::{
     data_version::Replacement,
-    migration::{Activation, follow},
+    migration::{Activation, follow, follow_contract},
     prepare::prepare,
 };
 use crate::{package::Package, prelude::*};
@@ -39,8 +39,8 @@ The program's data is kept. If the manifest has a new version, the program's `mi
 data, once. If that fails, nothing changes and the old version keeps running. Another build of the
 same version does not migrate. `althing rollback` goes back, but not across a migration.
 
-All of a program's actors are paused first. Then the new version runs, or is discarded if it cannot
-accept the state of one of them. This command waits for the result.
+A contract refuses calls while its indexes are built and its data is migrated, and a program's
+actors are paused. Then the new version runs, or is discarded. This command waits for the result.
 
 Examples:
   althing upgrade counter.wasm --dry-run
@@ -73,7 +73,7 @@ struct How {
     /// Only check the package, and say what would happen
     #[arg(long)]
     dry_run: bool,
-    /// Do not wait until all actors of the program are migrated
+    /// Do not wait until the program's data is migrated
     #[arg(long)]
     no_wait: bool,
 }
@@ -120,7 +120,7 @@ impl Deployed {
             }
             None => return format!("{program}: would {plan}, {size}"),
         };
-        // Omit the note while actors are migrating.
+        // Omit the note while the data is being migrated.
         match &self.note {
             Some(note) if self.state != State::Upgrading => format!("{line}\n{note}"),
             _ => line,
@@ -241,7 +241,7 @@ async fn bring(
     let kind = inspection.as_ref().map(|inspection| inspection.kind);
     let activation = match kind {
         Some(Kind::Actor) => follow(remote, (program, &hash, index), !how.no_wait).await?,
-        _ => Activation::Contract { index },
+        _ => follow_contract(remote, program, index, !how.no_wait).await?,
     };
     let state = if activation.goes_on() { State::Upgrading } else { State::Activated };
     let note = match active {

@@ -1,6 +1,6 @@
 //! `althing describe`.
 
-use super::inspect;
+use super::{inspect, tables};
 use crate::{prelude::*, schema};
 use althing_node::{
     api::realm::{DescribeInput, PROGRAM_DESCRIBE},
@@ -9,7 +9,7 @@ use althing_node::{
 use althing_sandbox::Kind;
 use std::path::Path;
 
-/// Show what a program can do: its calls and queries, and their arguments
+/// Show what a program can do: its calls and queries, their arguments, and its tables
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 For a program with actors, it shows the JSON schemas of their messages and states.
@@ -32,8 +32,15 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
     let input = DescribeInput { program: args.of.clone() };
     let answer = context.remote().await?.answer(PROGRAM_DESCRIBE, &input).await?;
-    let Description { program, kind, description, .. } = answer.output;
-    context.out.show(&answer.json, || shown(&args.of, &program, &kind, description))
+    let Description { program, kind, description, tables, .. } = answer.output;
+    context.out.show(&answer.json, || {
+        let mut parts = vec![shown(&args.of, &program, &kind, description)];
+        if !tables.is_empty() {
+            parts.push(format!("Tables: althing program export {program} TABLE"));
+            parts.extend(tables.iter().map(tables::describe));
+        }
+        parts.join("\n\n")
+    })
 }
 
 /// Reads the kind and description from a component file.

@@ -4,13 +4,14 @@ use super::{
     confirm,
     data_version::Replacement,
     deploy::{State, named, running, version_json},
-    migration::{Activation, follow},
+    migration::{Activation, follow, follow_contract, wait_for_contract},
     prepare::prepare,
     program, program_keys,
     programs::{find, find_counted, keys, state, upgrades},
+    tables,
 };
 use crate::prelude::*;
-use althing_node::outputs::programs::{Image, Program, Shown};
+use althing_node::outputs::programs::{ContractUpgrade, Image, Program, Shown};
 use althing_operations::{
     Op,
     api::{
@@ -48,7 +49,7 @@ pub(crate) struct Rollback {
     /// Only say what would happen
     #[arg(long)]
     dry_run: bool,
-    /// Do not wait until all actors of the program are migrated
+    /// Do not wait until the program's data is migrated
     #[arg(long)]
     no_wait: bool,
 }
@@ -59,11 +60,13 @@ pub(crate) struct Named {
     program: String,
 }
 
-/// Read the log or the keys of a program, or delete a program
+/// Read a program's log or keys, import or export its rows, or delete it
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     Logs(program::Logs),
     Keys(program_keys::Args),
+    Import(tables::import::Args),
+    Export(tables::export::Args),
     Remove(Remove),
 }
 
@@ -104,9 +107,37 @@ struct RolledBack<'a> {
     note: Option<String>,
 }
 
+/// Ends a contract's upgrade that is under way, and leaves its data as it was before.
+async fn undo_upgrade(
+    context: &Context,
+    remote: &Remote,
+    args: &Rollback,
+    upgrade: &ContractUpgrade,
+) -> Outcome {
+    let program = &args.program;
+    let to = named(&upgrade.to.manifest.version, &upgrade.to.image);
+    let mut state = "would be undone";
+    if !args.dry_run {
+        remote
+            .send(PROGRAM_ROLLBACK, &RollbackInput { program: program.clone(), image: None })
+            .await?;
+        let left = wait_for_contract(remote, program, !args.no_wait).await?.upgrade;
+        state = if left.is_some() { "is being undone" } else { "is undone" };
+    }
+    let document =
+        json!({ "program": program, "dry_run": args.dry_run, "undone": version_json(&upgrade.to) });
+    context.out.show(&document, || format!("{program}: the upgrade to {to} {state}"))
+}
+
 pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let remote = context.remote().await?;
     let program = find(&remote, &args.program).await?;
+    if let Some(upgrade) = program.upgrade.as_ref().filter(|it| it.phase != "finishing")
+        && args.to.is_none()
+        && args.as_version.is_none()
+    {
+        return undo_upgrade(context, &remote, &args, upgrade).await;
+    }
     let mut target = target(&program, args.to.as_deref())?.clone();
     if let Some(version) = &args.as_version {
         // The node would take this for an ordinary upgrade, and migrate.
@@ -137,7 +168,7 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
         };
         let activation = activation.insert(match target.kind.as_str() {
             "actor" => follow(&remote, (name, &target.image, index), !args.no_wait).await?,
-            _ => Activation::Contract { index },
+            _ => follow_contract(&remote, name, index, !args.no_wait).await?,
         });
         if let Some(before) = program.active.as_ref().filter(|_| !activation.goes_on()) {
             let from = &before.manifest.version;
@@ -238,6 +269,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
         Command::Logs(args) => program::logs(context, args).await,
         Command::Keys(args) => program_keys::run(context, args).await,
+        Command::Import(args) => tables::import::run(context, args).await,
+        Command::Export(args) => tables::export::run(context, args).await,
         Command::Remove(args) => remove(context, args).await,
     }
 }
@@ -248,18 +281,19 @@ async fn remove(context: &Context, args: Remove) -> Outcome {
     let counted = find_counted(&remote, name).await?;
     let program = &counted.program;
     let images = program.active.iter().chain(&program.staged).chain(&program.versions).count();
-    let what = format!(
-        "program {name} with {} keys and {}",
-        keys(&counted),
-        output::counted(images as u64, "image")
-    );
+    let waiting = counted.later.as_ref().map_or(0, |later| later.waiting);
+    let more = [(counted.rows, "row"), (waiting, "scheduled item")].into_iter();
+    let more = more.filter(|(count, _)| *count > 0).map(|(count, it)| output::counted(count, it));
+    let data = Vec::from_iter(more.chain([format!("{} keys", keys(&counted))])).join(", ");
+    let what =
+        format!("program {name} with {data} and {}", output::counted(images as u64, "image"));
     let actors = upgrades(&remote, name).await?.upgrade.actors;
     let is_disabled = program.disabled.is_some();
     if args.dry_run {
         let document = json!({
             "program": name, "dry_run": true, "keys": counted.keys,
             "keys_more": counted.keys_more, "images": images, "state": state(program),
-            "actors": actors,
+            "actors": actors, "rows": counted.rows,
         });
         return context.out.show(&document, || {
             let mut text = format!("would delete {what}");
@@ -280,7 +314,7 @@ async fn remove(context: &Context, args: Remove) -> Outcome {
     }
     let (keys, grants) = remove_all(&remote, name, &counted).await?;
     let document = json!({ "program": name, "keys": keys, "grants": grants });
-    context.out.show(&document, || format!("{name}: deleted, with {} keys", output::number(keys)))
+    context.out.show(&document, || format!("{name}: deleted, with {data}"))
 }
 
 /// Deletes the program's keys in batches. If interrupted, rerunning the command resumes.

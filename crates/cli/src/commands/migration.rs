@@ -1,7 +1,8 @@
-//! Waits for a program's actors to migrate to another version, showing a progress bar.
+//! Waits for a program's data to migrate to another version, showing its progress.
 
-use super::programs::upgrades;
+use super::programs::{find, upgrades};
 use crate::prelude::*;
+use althing_node::outputs::programs::Program;
 use althing_operations::actor::ShownUpgrade;
 use serde::Serialize;
 use std::time::Duration;
@@ -15,6 +16,8 @@ const POLL: Duration = Duration::from_millis(100);
 pub(super) enum Activation {
     /// The contract is active as of entry `index`.
     Contract { index: u64 },
+    /// The contract's upgrade began in entry `index`, and is still running.
+    Stepping { index: u64, steps: u64 },
     /// The actor upgrade began in entry `index`, and is still running.
     Migrating { index: u64, migrated: u64, actors: u64 },
     /// The actor upgrade started in entry `begun` and finished in entry `index`.
@@ -23,7 +26,7 @@ pub(super) enum Activation {
 
 impl Activation {
     pub(super) fn goes_on(self) -> bool {
-        matches!(self, Self::Migrating { .. })
+        matches!(self, Self::Stepping { .. } | Self::Migrating { .. })
     }
 
     /// Formats the state as one line. `change` describes the change once the version is active.
@@ -35,6 +38,11 @@ impl Activation {
                 return format!(
                     "{program}: migrated {migrated} of {actors} actors; `althing programs \
                      {program}` shows the progress"
+                );
+            }
+            Self::Stepping { .. } => {
+                return format!(
+                    "{program}: is being upgraded; `althing programs {program}` shows the progress"
                 );
             }
             Self::Contract { index } => (index, 0),
@@ -70,6 +78,50 @@ pub(super) async fn follow(
     }
 }
 
+/// Follows a contract's upgrade that began in entry `begun`. With `wait`, waits for its end.
+pub(super) async fn follow_contract(
+    remote: &Remote,
+    program: &str,
+    begun: u64,
+    wait: bool,
+) -> Result<Activation> {
+    let Program { upgrade, undone, active, .. } = wait_for_contract(remote, program, wait).await?;
+    if let Some(upgrade) = upgrade {
+        return Ok(Activation::Stepping { index: begun, steps: upgrade.steps });
+    }
+    if let Some(failure) = undone.filter(|undone| undone.index == begun).and_then(|it| it.failure) {
+        return Err(Error::new(
+            kind_named(&failure.kind),
+            format!(
+                "upgrade of {program}: undone, so the previous version keeps running: {}",
+                failure.message
+            ),
+        ));
+    }
+    Ok(Activation::Contract { index: active.and_then(|it| it.activated_index).unwrap_or(begun) })
+}
+
+/// Returns the contract once it has no upgrade under way, or without `wait` at once.
+pub(super) async fn wait_for_contract(
+    remote: &Remote,
+    program: &str,
+    wait: bool,
+) -> Result<Program> {
+    let mut bar = None;
+    loop {
+        let found = find(remote, program).await?;
+        let Some(upgrade) = found.upgrade.as_ref().filter(|_| wait) else { return Ok(found) };
+        let bar = bar.get_or_insert_with(|| remote.out.bar("{msg}, step {human_pos}"));
+        bar.set_message(format!("upgrading {program}: {}", upgrade.phase));
+        bar.set_position(upgrade.steps);
+        tokio::time::sleep(POLL).await;
+    }
+}
+
+fn kind_named(name: &str) -> Kind {
+    Kind::ALL.into_iter().find(|kind| kind.name() == name).unwrap_or(Kind::Internal)
+}
+
 /// Derives the activation progress from `status`. Fails if the version was discarded.
 fn activation_of(
     status: &ShownUpgrade,
@@ -91,12 +143,11 @@ fn activation_of(
         return Ok(Activation::Migrated { begun, index: last.index, migrated: last.migrated });
     };
     let whose = or_blank(last.actor.as_ref().map(|actor| format!(" because of actor {actor}")));
-    let kind = Kind::ALL.into_iter().find(|kind| kind.name() == failure.kind);
     let message = format!(
         "upgrade of {program}: discarded in entry {}{whose}, so the previous version keeps running: {}",
         last.index, failure.message
     );
-    Err(Error::new(kind.unwrap_or(Kind::Internal), message))
+    Err(Error::new(kind_named(&failure.kind), message))
 }
 
 #[cfg(test)]

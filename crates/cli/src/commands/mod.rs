@@ -93,6 +93,7 @@ pub(crate) mod sign;
 pub(crate) mod snapshot;
 pub(crate) mod spokes;
 pub(crate) mod status;
+mod tables;
 pub(crate) mod test;
 mod titles;
 pub(crate) mod token;

@@ -8,8 +8,12 @@ use crate::{
     prelude::*,
     values::{self, Source},
 };
-use althing_node::api::realm::{
-    ACTOR_LOGS, ActorLogsInput, PROGRAM_LOGS, PROGRAM_QUERY, ProgramLogsInput, QueryInput,
+use althing_node::{
+    api::realm::{
+        ACTOR_LOGS, ActorLogsInput, DescribeInput, PROGRAM_LOGS, PROGRAM_QUERY, PROGRAM_QUERY_LOGS,
+        ProgramLogsInput, QueryInput,
+    },
+    outputs::programs::LoggedLine,
 };
 use althing_operations::{
     api::{KV_CAS, KV_DELETE, KV_PUT, KV_TXN, PROGRAM_CALL},
@@ -18,7 +22,7 @@ use althing_operations::{
 };
 use althing_protocol::{Hash, ProgramId, SYS, limits, phrases};
 use data_encoding::BASE64;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// Call a method of a program, as an instruction in the log
 #[derive(Debug, clap::Args)]
@@ -67,11 +71,12 @@ struct Method {
     raw: bool,
 }
 
-/// Show what a program or an actor logged on this node
+/// Show what a program or an actor logged
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 A node keeps the last 1,000 lines of each program, until the node stops. For a program with actors,
-these are the lines of all its actors together.
+these are the lines of all its actors together. What queries have logged on other members is marked
+with their number.
 
 Examples:
   althing program logs counter --follow
@@ -209,15 +214,44 @@ pub(super) struct Tail {
     is_actor: bool,
     /// Number of the last line read.
     after: u64,
+    /// The same for the queries that each other member has served.
+    after_by_member: BTreeMap<u64, u64>,
+}
+
+/// A line, and the member that has logged it if that is another one.
+#[derive(serde::Serialize)]
+struct Line {
+    #[serde(flatten)]
+    logged: LoggedLine,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    member: Option<u64>,
 }
 
 impl Tail {
     pub(super) fn new(program: &str) -> Self {
-        Self { of: program.to_owned(), is_actor: false, after: 0 }
+        Self { of: program.to_owned(), is_actor: false, after: 0, after_by_member: BTreeMap::new() }
     }
 
     /// Prints new log lines, limited to the last `wanted`.
     pub(super) async fn print_new_lines(&mut self, remote: &Remote, wanted: usize) -> Outcome {
+        let mut lines = self.own_lines(remote).await?;
+        if !self.is_actor {
+            lines.extend(self.lines_of_others(remote).await?);
+            lines.sort_by_key(|line| line.logged.index);
+        }
+        for line in &lines[lines.len().saturating_sub(wanted)..] {
+            remote.out.item(&json!(line), || {
+                let LoggedLine { index, level, actor, text, .. } = &line.logged;
+                // Omit the actor's id when showing that actor's own log.
+                let actor = actor.as_ref().filter(|id| **id != self.of).map(|id| format!("{id}: "));
+                let source = or_blank(actor.or(line.member.map(|id| format!("member {id}: "))));
+                format!("{index:>8}  {level:5}  {source}{}", printable(text))
+            })?;
+        }
+        Ok(())
+    }
+
+    async fn own_lines(&mut self, remote: &Remote) -> Result<Vec<Line>> {
         /// Number of log lines that a node retains.
         const LINES_MAX: u64 = 1_000;
         let id = self.of.clone();
@@ -229,17 +263,22 @@ impl Tail {
                 remote.send(PROGRAM_LOGS, &ProgramLogsInput { program: id, after, limit }).await?
             }
         };
-        let lines = &output.lines;
-        for line in &lines[lines.len().saturating_sub(wanted)..] {
-            remote.out.item(&json!(line), || {
-                // Omit the actor's id when showing that actor's own log.
-                let actor = line.actor.as_ref().filter(|id| **id != self.of);
-                let actor = or_blank(actor.map(|id| format!("{id}: ")));
-                format!("{:>8}  {:5}  {actor}{}", line.index, line.level, printable(&line.text))
-            })?;
+        self.after = output.lines.last().map_or(after, |last| last.number);
+        Ok(output.lines.into_iter().map(|logged| Line { logged, member: None }).collect())
+    }
+
+    async fn lines_of_others(&mut self, remote: &Remote) -> Result<Vec<Line>> {
+        let input = DescribeInput { program: self.of.clone() };
+        let mut lines = Vec::new();
+        for log in remote.send(PROGRAM_QUERY_LOGS, &input).await?.members {
+            let last = log.lines.last().map_or(0, |last| last.number);
+            // A lower number means that the member has started again.
+            let after =
+                self.after_by_member.insert(log.member, last).filter(|after| *after <= last);
+            let new = log.lines.into_iter().filter(|line| Some(line.number) > after);
+            lines.extend(new.map(|logged| Line { logged, member: Some(log.member) }));
         }
-        self.after = lines.last().map_or(after, |last| last.number);
-        Ok(())
+        Ok(lines)
     }
 }
 

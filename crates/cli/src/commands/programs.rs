@@ -123,6 +123,7 @@ pub(super) fn state(program: &Program) -> &'static str {
     match (&program.disabled, &program.active) {
         (Some(disabled), _) if disabled.removing => "removing",
         (Some(_), _) => "disabled",
+        _ if program.upgrade.is_some() => "upgrading",
         (None, Some(_)) => "runs",
         (None, None) => "staged",
     }
@@ -148,6 +149,22 @@ fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> Str
         Some(status) => pairs.extend(actors(status)),
         None => pairs.push(("keys", keys(counted))),
     }
+    pairs.extend((counted.rows > 0).then(|| ("rows", number(counted.rows))));
+    pairs.extend(program.upgrade.iter().chain(&program.undone).map(|upgrade| {
+        let to = named(&upgrade.to.manifest.version, &upgrade.to.image);
+        match &upgrade.failure {
+            Some(failure) if program.upgrade.is_none() => {
+                ("last upgrade", format!("to {to}: undone: {}", failure.message))
+            }
+            _ => ("upgrade", format!("to {to}: {}, step {}", upgrade.phase, number(upgrade.steps))),
+        }
+    }));
+    pairs.extend(counted.later.as_ref().map(|later| {
+        (
+            "later work",
+            format!("{} waiting, {} failing", number(later.waiting), number(later.failing)),
+        )
+    }));
     pairs.extend(counted.data.as_ref().map(|data| ("data version", data_version::summary(data))));
     if program.held_capsules > 0 {
         let capsules = output::counted(program.held_capsules, "capsule");

@@ -2,6 +2,9 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
 mod behaviour;
+mod booking;
+#[path = "../../../../docs/examples/booking/lib.rs"]
+mod booking_example;
 mod client;
 mod generator;
 mod household;

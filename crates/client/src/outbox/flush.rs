@@ -117,7 +117,7 @@ impl Outbox {
             "outbox of {}: command {id}{title} {advice}. No later command was sent. The reason: {}",
             self.name, error.message
         );
-        Error { message, ..*error }
+        Error { message, ..error.clone() }
     }
 }
 

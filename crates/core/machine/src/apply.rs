@@ -7,7 +7,9 @@ use crate::{
     context::Events,
     contract::Work,
     explain::Notes,
+    family::{Editor, atomically},
     grants::{self, GrantTable},
+    idempotency,
     machine::{Asked, Verdict},
     native::{Call, Guests},
     semantics, sessions,
@@ -68,6 +70,9 @@ pub struct LogLine {
     /// The text.
     pub text: String,
 }
+
+/// What a program has left of its work, the fuel that it used, and its output.
+pub(crate) type Ran = (Work, u64, Result<Vec<u8>>);
 
 /// Execution state for one entry. The scope is `None` only while a guest holds it.
 pub(crate) struct EntryRun<'a> {
@@ -134,12 +139,16 @@ impl<'a> EntryRun<'a> {
     pub(crate) fn entry(mut self, at: &EntryAt<'_>) -> Result<(Applied, Option<Box<Notes>>), Halt> {
         let mut outcomes = match &at.entry.kind {
             Some(v1::entry::Kind::Signed(signed)) => self.signed(signed, at.is_verified)?,
+            Some(v1::entry::Kind::Tick(_)) => {
+                self.edit(idempotency::expire)?.map_err(|error| Halt::new(error.message))?;
+                self.run_turns()?
+            }
             _ => Vec::new(),
         };
         let mut scope = self.scope.take().ok_or_else(lost_scope)?;
         match &at.entry.kind {
             Some(v1::entry::Kind::Signed(_)) => self.after_entry(&mut scope)?,
-            Some(v1::entry::Kind::Tick(_)) => outcomes = self.tick(&mut scope)?,
+            Some(v1::entry::Kind::Tick(_)) => outcomes.extend(self.tick(&mut scope)?),
             // Checkpoints are verified by the `realm` crate.
             Some(v1::entry::Kind::Checkpoint(_)) | None => {}
         }
@@ -213,7 +222,7 @@ impl<'a> EntryRun<'a> {
             Asked { batch, highest, sequence, instruction, now_us, may_switch: self.may_switch };
         let verdict = self.verdict(&asked, position)?;
         let outcome = match &verdict {
-            Verdict::Decided(outcome) => outcome.clone(),
+            Verdict::Decided(outcome) | Verdict::Repeated(outcome) => outcome.clone(),
             Verdict::Unseated(error) | Verdict::Refused(error) => self.failed(error),
             Verdict::Run(image) => self.run(batch, position, instruction, image.as_ref())?,
         };
@@ -245,7 +254,7 @@ impl<'a> EntryRun<'a> {
         Ok(verdict)
     }
 
-    /// Runs one admitted instruction. Its writes are undone if it fails.
+    /// Runs one admitted instruction, and keeps its outcome if it has an idempotency key.
     fn run(
         &mut self,
         batch: &Batch,
@@ -262,14 +271,37 @@ impl<'a> EntryRun<'a> {
             seed: entry_seed(self.seed, self.index, position),
             semantics: self.semantics,
         };
+        let program = &instruction.program_id;
+        let work = |this: &Self, work| this.program(work, &context, instruction, image);
+        let Some(mark) = &instruction.idempotency else {
+            return self.all_or_nothing(program, work, |_, _| Ok(()));
+        };
+        match self.edit(|editor| idempotency::make_room(editor, &context.author, mark))? {
+            Ok(true) => {}
+            Ok(false) => return Ok(self.failed(&idempotency::full())),
+            Err(error) => return Ok(self.failed(&error)),
+        }
+        let keep = |editor: &mut Editor<'_>, outcome: &v1::Outcome| {
+            idempotency::keep(editor, &context.author, mark, outcome)
+        };
+        self.all_or_nothing(program, work, keep)
+    }
+
+    /// Runs `run` for `program`, and undoes its writes if it fails. A success stands only if `keep` can store it.
+    pub(crate) fn all_or_nothing(
+        &mut self,
+        program: &str,
+        run: impl FnOnce(&Self, Work) -> Result<Ran, Halt>,
+        keep: impl Fn(&mut Editor<'_>, &v1::Outcome) -> Result<(), Fault>,
+    ) -> Result<v1::Outcome, Halt> {
         let mut work = Work::new(self.scope.take().ok_or_else(lost_scope)?);
         work.trace = self.notes.as_mut().map(|notes| mem::take(&mut notes.trace));
         let savepoint = work.scope.savepoint();
-        let (mut work, fuel, result) = self.program(work, &context, instruction, image)?;
+        let (mut work, fuel, result) = run(self, work)?;
         let result = result.and_then(|output| within_limit(output, &work.events));
         if result.is_ok() {
             let Work { scope, logs, events, .. } = &mut work;
-            self.after_instruction(scope, logs, &instruction.program_id, &events.list)?;
+            self.after_instruction(scope, logs, program, &events.list)?;
         }
         if let Some(notes) = &mut self.notes {
             notes.trace = work.trace.take().unwrap_or_default();
@@ -277,52 +309,81 @@ impl<'a> EntryRun<'a> {
                 notes.changes = work.scope.changes()?;
             }
         }
-        let outcome = match result {
-            Ok(output) => {
-                work.scope.release(savepoint);
-                v1::Outcome {
-                    index: self.index,
-                    result: Some(v1::outcome::Result::Output(output)),
-                    events: work.events.list,
-                    fuel,
-                }
-            }
-            Err(error) => {
-                work.scope.rollback(savepoint);
-                v1::Outcome { fuel, ..self.failed(&error) }
-            }
-        };
         self.scope = Some(work.scope);
-        self.logs.extend(work.logs.into_lines(self.index, &instruction.program_id));
+        self.logs.extend(work.logs.into_lines(self.index, program));
+        let error = match result {
+            Ok(output) => {
+                let result = Some(v1::outcome::Result::Output(output));
+                let outcome =
+                    v1::Outcome { index: self.index, result, events: work.events.list, fuel };
+                let Err(error) = self.edit(|editor| keep(editor, &outcome))? else {
+                    self.scope_mut()?.release(savepoint);
+                    return Ok(outcome);
+                };
+                error
+            }
+            Err(error) => error,
+        };
+        self.scope_mut()?.rollback(savepoint);
+        let outcome = v1::Outcome { fuel, ..self.failed(&error) };
+        // A failure has no effect, so a repeat may well run again if the entry has no room for it.
+        let _ = self.edit(|editor| keep(editor, &outcome))?;
         Ok(outcome)
     }
 
-    /// Runs a native program or a contract. Returns `work`, the fuel used, and the output.
+    /// Runs a native program or a contract.
     fn program(
         &self,
-        mut work: Work,
+        work: Work,
         context: &Context,
         instruction: &v1::Instruction,
         image: Option<&v1::ImageInfo>,
-    ) -> Result<(Work, u64, Result<Vec<u8>>), Halt> {
-        let contracts = &self.machine.contracts;
-        let program = instruction.program_id.as_str();
+    ) -> Result<Ran, Halt> {
         let Some(native) = self.machine.natives.find(self.semantics, instruction) else {
             let image = image.ok_or_else(|| Halt::new("a program without an image runs"))?;
-            let (work, finished) = contracts.apply(work, context, instruction, image)?;
+            let (work, finished) =
+                self.machine.contracts.apply(work, context, instruction, image)?;
             return Ok((work, finished.fuel_used, finished.output));
         };
+        self.run_native(work, context, &instruction.program_id, |call| {
+            native.apply(call, &instruction.method, &instruction.args)
+        })
+    }
+
+    /// Runs native code, whose events are those of `program`.
+    pub(crate) fn run_native(
+        &self,
+        mut work: Work,
+        context: &Context,
+        program: &str,
+        run: impl FnOnce(&mut Call<'_>) -> Result<Vec<u8>, Fault>,
+    ) -> Result<Ran, Halt> {
         let mut fuel = 0;
         let Work { scope, events, logs, nested, trace } = &mut work;
-        let prepared = self.prepared;
+        let (contracts, prepared) = (&self.machine.contracts, self.prepared);
         let guests = Guests { contracts, logs, nested, trace, fuel: &mut fuel, prepared };
-        let mut call = Call { scope, context, events, program, guests };
-        let result = native.apply(&mut call, &instruction.method, &instruction.args);
+        let result = run(&mut Call { scope, context, events, program, guests });
         Ok((work, fuel, Fault::outcome(result)?))
     }
 
-    fn scope(&self) -> Result<&Scope, Halt> {
+    /// Changes the machine's own rows, whole or not at all. There is no room for events.
+    pub(crate) fn edit<T>(
+        &mut self,
+        change: impl FnOnce(&mut Editor<'_>) -> Result<T, Fault>,
+    ) -> Result<Result<T>, Halt> {
+        let moment = (self.index, self.timestamp_us, [0; 32]);
+        let grants = &self.machine.contracts.grants;
+        Fault::outcome(atomically(self.scope_mut()?, |scope| {
+            change(&mut Editor::new(scope, moment, &mut Events::default(), grants))
+        }))
+    }
+
+    pub(crate) fn scope(&self) -> Result<&Scope, Halt> {
         self.scope.as_ref().ok_or_else(lost_scope)
+    }
+
+    fn scope_mut(&mut self) -> Result<&mut Scope, Halt> {
+        self.scope.as_mut().ok_or_else(lost_scope)
     }
 
     pub(crate) fn failed(&self, error: &Error) -> v1::Outcome {

@@ -143,7 +143,6 @@ impl Notes {
         verdict: &Verdict,
         outcome: &v1::Outcome,
     ) {
-        let trace = mem::take(&mut *self.trace);
         let author = asked.batch.author;
         let person = table.person_of(&author);
         let needs = machine.needs(table.semantics(), asked).unwrap_or_default();
@@ -151,18 +150,46 @@ impl Notes {
             let grant = table.granting(&person, &need, asked.now_us).ok()?.clone();
             Some(GrantUsed { need, grant })
         };
+        let traced = self.traced(author, asked.instruction.clone(), outcome);
         self.instructions.push(InstructionExplained {
-            author,
             session: asked.batch.session,
             sequence: asked.sequence,
-            instruction: asked.instruction.clone(),
             ran: matches!(verdict, Verdict::Run(_)),
             grants: needs.into_iter().filter_map(granting).collect(),
+            ..traced
+        });
+    }
+
+    /// Records a finished turn of a contract in a tick, which has no session and needs no grant.
+    pub(crate) fn turn(
+        &mut self,
+        author: PublicKey,
+        instruction: v1::Instruction,
+        outcome: &v1::Outcome,
+    ) {
+        let traced = self.traced(author, instruction, outcome);
+        self.instructions.push(traced);
+    }
+
+    fn traced(
+        &mut self,
+        author: PublicKey,
+        instruction: v1::Instruction,
+        outcome: &v1::Outcome,
+    ) -> InstructionExplained {
+        let trace = mem::take(&mut *self.trace);
+        InstructionExplained {
+            author,
+            session: 0,
+            sequence: 0,
+            instruction,
+            ran: true,
+            grants: Vec::new(),
             calls: trace.calls,
             calls_dropped: trace.dropped,
             changes: mem::take(&mut self.changes),
             outcome: outcome.clone(),
-        });
+        }
     }
 }
 

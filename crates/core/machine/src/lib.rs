@@ -7,6 +7,7 @@
 //! ```text
 //!   Machine        dispatcher: admits a batch, routes each instruction on its program
 //!     | sessions   exactly once: a window of decided outcomes per session
+//!     | idempotency  the same for callers who cannot sign
 //!     | grants     permissions: one table for the intake and for apply
 //!     | programs   which images run
 //!     | versions   the version of a program's data, and when it is migrated
@@ -21,6 +22,9 @@
 //!     |-- capsules a family: holds, mounts, and calls that open capsules through [`Contents`]
 //!     |-- contract a WASM program, its keyspace given by the scope of the instruction; it may call
 //!     |            others, each within its own part of that scope
+//!     |-- tables   a contract's rows and indexes
+//!     |-- later    the calls and jobs that a contract has scheduled
+//!     |-- upgrade  a contract's change of version over many entries
 //!     `-- explain  the same run with a trace of each instruction's host calls, grants and changes
 //! ```
 //!
@@ -40,8 +44,10 @@ mod family;
 mod genesis;
 mod grants;
 mod halt;
+mod idempotency;
 pub mod jobs;
 mod keyspace;
+mod later;
 pub mod leases;
 mod machine;
 mod members;
@@ -55,6 +61,8 @@ mod recovery;
 mod semantics;
 mod sessions;
 pub mod sys;
+mod tables;
+mod upgrade;
 mod upkeep;
 mod versions;
 
@@ -77,5 +85,6 @@ pub use proposal::{Handling, IntakeDecision, Prerequisite};
 pub use query::Queried;
 pub use recovery::{Recovery, SoleMember, adoption_writes};
 pub use sessions::Session;
+pub use tables::{RowPage, RowRange};
 pub use upkeep::{Budget, Due, Tick, Upkeep};
 pub use versions::DataVersion;

@@ -4,6 +4,7 @@ use crate::{
     Contents, Halt, Native,
     contract::Contracts,
     grants::{GrantTable, Read, check_reach},
+    idempotency,
     natives::{self, Natives},
     programs,
     semantics::is_switch,
@@ -64,6 +65,8 @@ pub(crate) enum Verdict {
     /// Run the instruction. Holds the active image if the program is a contract.
     Run(Option<v1::ImageInfo>),
     Decided(v1::Outcome),
+    /// Its idempotency key has this outcome already. The sequence number is used up.
+    Repeated(v1::Outcome),
     /// Refused without using up a sequence number. Nothing is recorded.
     Unseated(Error),
     /// Refused for its args, grant or route. The sequence number is used up.
@@ -71,7 +74,7 @@ pub(crate) enum Verdict {
 }
 
 impl Machine {
-    /// Creates a machine with `sys`, `actor`, capsules, jobs, leases, people, and the given extra families of `sys` methods.
+    /// Creates a machine with `sys`, `actor`, capsules, jobs, leases, people, tables, and the given extra families of `sys` methods.
     ///
     /// # Panics
     /// When a family's id is taken or malformed, or a family claims to exist in the first semantics version.
@@ -109,7 +112,7 @@ impl Machine {
         )))
     }
 
-    /// Checks the session, then the device, grants and ownership, then the route. Calls `granted` with the id of each grant used.
+    /// Checks the session, then the device, the idempotency key, grants and ownership, then the route. Calls `granted` with the id of each grant used.
     pub(crate) fn verdict(
         &self,
         state: &impl Read,
@@ -124,7 +127,7 @@ impl Machine {
             return Ok(verdict);
         }
         let opens = is_session_open(instruction);
-        if opens != (batch.session == 0) {
+        if opens != (batch.session == 0) || (opens && instruction.idempotency.is_some()) {
             return Ok(Verdict::Unseated(Error::invalid(
                 "session 0 opens sessions and does nothing else: sys/session_open goes there, all \
                  other instructions into an open session",
@@ -140,6 +143,11 @@ impl Machine {
                 // Not recorded, so a key without grants cannot add to the state.
                 false => Verdict::Unseated(stranger(author)),
             });
+        }
+        match idempotency::first_outcome(state, table.semantics(), author, instruction)? {
+            Ok(None) => {}
+            Ok(Some(outcome)) => return Ok(Verdict::Repeated(outcome)),
+            Err(error) => return Ok(Verdict::Refused(error)),
         }
         let needs = match self.needs(table.semantics(), asked) {
             Ok(needs) => needs,

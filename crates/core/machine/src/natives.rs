@@ -2,7 +2,7 @@
 
 use crate::{
     Images, Native, actor::Actor, capsules::Capsules, jobs::Jobs, leases::Leases, people::People,
-    sys::Sys,
+    sys::Sys, tables::Import,
 };
 use althing_protocol::{ACTOR, ProgramId, RealmId, SEMANTICS_FIRST, SYS, v1};
 use std::sync::Arc;
@@ -28,6 +28,7 @@ impl Natives {
             Box::new(Jobs) as _,
             Box::new(Leases) as _,
             Box::new(People) as _,
+            Box::new(Import) as _,
         ]);
         families.sort_by_key(|family| family.id());
         let mut taken = PROGRAMS.to_vec();

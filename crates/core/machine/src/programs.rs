@@ -78,16 +78,60 @@ struct Route {
     active: Option<v1::ImageInfo>,
     #[prost(message, optional, tag = "7")]
     disabled: Option<v1::Disabled>,
+    #[prost(message, optional, tag = "9")]
+    upgrade: Option<v1::ContractUpgrade>,
+}
+
+fn route(state: &impl Read, program: &str) -> Result<Option<Route>, Halt> {
+    state.read_often(&key(program))?.map(|bytes| decode_stored("program", &bytes)).transpose()
+}
+
+/// Whether a program takes calls.
+#[derive(Clone, Copy)]
+pub(crate) enum Standing {
+    Running,
+    Upgrading,
+    /// Disabled, not yet active, or gone.
+    Stopped,
+}
+
+pub(crate) fn standing(state: &impl Read, program: &str) -> Result<Standing, Halt> {
+    Ok(match route(state, program)? {
+        Some(Route { upgrade: Some(_), .. }) => Standing::Upgrading,
+        Some(Route { active: Some(_), disabled: None, .. }) => Standing::Running,
+        _ => Standing::Stopped,
+    })
+}
+
+/// Checks that the data of `program` is whole in one version. A disabled program's data is.
+pub(crate) fn check_is_whole(state: &impl Read, program: &str) -> Result<(), Fault> {
+    match route(state, program)?.ok_or_else(|| unknown(program))? {
+        Route { upgrade: Some(upgrade), .. } => Err(upgrading(program, &upgrade).into()),
+        Route { disabled: Some(disabled), .. } if disabled.removing => {
+            Err(not_running(program, &disabled).into())
+        }
+        _ => Ok(()),
+    }
+}
+
+pub(crate) fn upgrading(program: &str, upgrade: &v1::ContractUpgrade) -> Error {
+    const RETRY_MS: u64 = 500;
+    Error::conflict(format!(
+        "program {program}: is being upgraded since entry {}, so nothing was done; try again shortly, \
+         `althing programs {program}` shows the progress",
+        upgrade.index
+    ))
+    .retry_after_ms(RETRY_MS)
 }
 
 /// Returns the active image of `program`.
 pub(crate) fn active(state: &impl Read, program: &str) -> Result<Result<v1::ImageInfo>, Halt> {
-    let Some(bytes) = state.read_often(&key(program))? else {
-        return Ok(Err(unknown(program)));
-    };
-    let info: Route = decode_stored("program", &bytes)?;
+    let Some(info) = route(state, program)? else { return Ok(Err(unknown(program))) };
     if let Some(disabled) = &info.disabled {
         return Ok(Err(not_running(program, disabled)));
+    }
+    if let Some(upgrade) = &info.upgrade {
+        return Ok(Err(upgrading(program, upgrade)));
     }
     Ok(info.active.ok_or_else(|| not_active(program)))
 }
@@ -210,6 +254,7 @@ pub(crate) fn activate(
         history.save(scope, &info.program)?;
         retention = Retention::Versions;
     }
+    info.undone = None;
     let before = take_over(info, image, index, retention);
     scope.put(key(&info.program), info.encode_to_vec())?;
     Ok(before)

@@ -3,6 +3,7 @@
 use crate::{
     Fault, Halt, Machine, Native, actor,
     capsules::{self, Capsule},
+    idempotency,
     machine::{Asked, Verdict},
     sessions, versions,
 };
@@ -78,7 +79,7 @@ impl Machine {
         for (sequence, instruction) in (batch.sequence..).zip(&batch.instructions) {
             let asked = Asked { batch, highest, sequence, instruction, now_us, may_switch: true };
             match self.verdict(view, &table, &asked, drop)? {
-                Verdict::Run(_) => highest = highest.max(sequence),
+                Verdict::Run(_) | Verdict::Repeated(_) => highest = highest.max(sequence),
                 Verdict::Decided(outcome) => decided.push(outcome),
                 Verdict::Unseated(error) | Verdict::Refused(error) => return Ok(Err(error)),
             }
@@ -133,7 +134,14 @@ impl Machine {
         if let Err(error) = capsules::check_envelope(batch) {
             return Ok(Err(error));
         }
-        let author = self.grants(view)?.person_of(&batch.author);
+        let table = self.grants(view)?;
+        let author = table.person_of(&batch.author);
+        // A repeat does not run, and its first run may have used up what it needed.
+        if let [only] = batch.instructions.as_slice()
+            && let Ok(Some(_)) = idempotency::first_outcome(view, table.semantics(), &author, only)?
+        {
+            return Ok(Ok(Vec::new()));
+        }
         let mut all = Vec::new();
         for instruction in &batch.instructions {
             let v1::Instruction { method, args, .. } = instruction;

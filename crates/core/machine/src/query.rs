@@ -129,7 +129,7 @@ impl Machine {
     pub fn images_to_run(&self, view: &View) -> Result<Vec<Vec<u8>>, Halt> {
         let mut images = Vec::new();
         for info in programs::list(view)? {
-            images.extend(actor::upgrading_to(view, &info)?);
+            images.extend(upgrading_to(view, &info)?);
             images.extend(info.active.map(|image| image.image));
         }
         Ok(images)
@@ -139,10 +139,18 @@ impl Machine {
     pub fn images_in_use(&self, view: &View) -> Result<Vec<Vec<u8>>, Halt> {
         let mut images = Vec::new();
         for info in programs::list(view)? {
-            images.extend(actor::upgrading_to(view, &info)?);
+            images.extend(upgrading_to(view, &info)?);
             let kept = [info.active, info.staged].into_iter().flatten().chain(info.versions);
             images.extend(kept.map(|image| image.image));
         }
         Ok(images)
+    }
+}
+
+/// The image that an upgrade of the program leads to.
+fn upgrading_to(view: &View, info: &v1::ProgramInfo) -> Result<Option<Vec<u8>>, Halt> {
+    match &info.upgrade {
+        Some(upgrade) => Ok(upgrade.image.as_ref().map(|image| image.image.clone())),
+        None => actor::upgrading_to(view, info),
     }
 }

@@ -7,6 +7,7 @@ use crate::{
     context::{Events, Logs},
     contract::Contracts,
     explain::Notes,
+    idempotency, later,
 };
 use althing_protocol::{Result, entry_seed, limits, v1};
 use althing_state::{Scope, View};
@@ -101,7 +102,8 @@ impl Machine {
     pub fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
         let now_us = now_us.max(view.applied().timestamp_us);
         let mut natives = self.natives.all(self.table_to_run(view)?.semantics());
-        natives.try_fold(Due::Never, |due, (_, native)| Ok(due.min(native.due(view, now_us)?)))
+        let own = later::WAKES.due(view, now_us)?.min(idempotency::ENDS.due(view, now_us)?);
+        natives.try_fold(own, |due, (_, native)| Ok(due.min(native.due(view, now_us)?)))
     }
 }
 

@@ -15,6 +15,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 pub(crate) struct Execution {
     pub(crate) images: Arc<NodeImages>,
     pub(crate) logs: Logs,
+    /// The lines of queries once more. Only this node has run those, so the others ask for them.
+    pub(crate) query_logs: Logs,
     pub(crate) contents: Arc<NodeContents>,
     pub(crate) queries: Queries,
     replays: Arc<Semaphore>,
@@ -27,7 +29,8 @@ impl Execution {
         deadline_ms: u64,
     ) -> Self {
         let queries = Queries::new(images.engine.query_instances_max(), deadline_ms);
-        Self { images, logs: Logs::default(), contents, queries, replays: Semaphore::new(1).into() }
+        let (logs, query_logs) = Default::default();
+        Self { images, logs, query_logs, contents, queries, replays: Semaphore::new(1).into() }
     }
 
     /// Returns the image or capsule that is blocking the apply thread, if any.
@@ -62,6 +65,7 @@ impl Execution {
     ) -> Result<(Vec<u8>, u64)> {
         let asked = machine.query(view, caller, program, method, args, deadline);
         let Queried { output, fuel, lines } = asked.map_err(outcome)?;
+        self.query_logs.extend(lines.clone());
         self.logs.extend(lines);
         Ok((output?, fuel))
     }

@@ -61,6 +61,11 @@ impl Realm {
         self.core.execution.logs.read(program, after, limit)
     }
 
+    /// Returns the lines that `program`'s queries have logged on this node, oldest first. They have numbers of their own.
+    pub fn query_logs(&self, program: &str) -> Vec<LoggedLine> {
+        self.core.execution.query_logs.read(program, 0, usize::MAX)
+    }
+
     /// Like [`program_logs`](Self::program_logs), but for one actor since it was spawned.
     pub fn actor_logs(&self, actor: &v1::ActorInfo, after: u64, limit: usize) -> Vec<LoggedLine> {
         self.core.execution.logs.read_actor(actor, after, limit)

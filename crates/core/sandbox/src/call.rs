@@ -8,9 +8,12 @@ use crate::{
     state::State,
     wasi,
 };
-use althing_protocol::{Error, Kind};
+use althing_protocol::{Error, Kind, v1::Refusal};
 use std::any::Any;
 use wasmtime::{Store, component::Instance};
+
+/// The first semantics version that takes a refusal's code and data out of the error's text.
+const REFUSALS_SINCE: u32 = 4;
 
 /// A function of the world `contract`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -142,6 +145,11 @@ fn finish(
                 call.output_bytes_max
             );
             (failed(Kind::GuestFailed, &text), used)
+        }
+        Ok(Err(text)) if state.host.semantics() >= REFUSALS_SINCE => {
+            let (message, refusal) = Refusal::split(&text);
+            let with_refusal = |error| Error { refusal: refusal.map(Box::new), ..error };
+            (failed(Kind::GuestFailed, message).map_err(with_refusal), used)
         }
         Ok(Err(text)) => (failed(Kind::GuestFailed, &text), used),
         Err(Stop::Guest(kind, text)) => {

@@ -53,6 +53,15 @@ pub(crate) const COPY_PER_BYTE: u64 = 1;
 /// Cost per byte written to the state, covering copying, hashing and flushing.
 pub(crate) const WRITE_PER_BYTE: u64 = 4;
 
+/// Base cost of using a table: reading its declaration.
+pub(crate) const TABLE: u64 = DB_READ;
+/// Cost of scheduling a call: its row, its place in the queue, and the sums.
+pub(crate) const LATER: u64 = 4 * DB_READ + 6 * DB_WRITE;
+/// Cost of dispatching or cancelling a job.
+pub(crate) const LATER_JOB: u64 = LATER + 10 * DB_READ + 12 * DB_WRITE;
+/// Cost of looking up a person's id and name.
+pub(crate) const PERSON: u64 = 4 * DB_READ;
+
 /// Cost of looking up a capsule's grant, record and hold.
 pub(crate) const CAPSULE_FIND: u64 = 3 * DB_READ;
 /// Cost of looking up a capsule and updating its hold and the totals.

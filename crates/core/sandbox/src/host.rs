@@ -1,6 +1,7 @@
 //! The interface that the machine offers a guest during a call.
 
-use althing_protocol::Error;
+use crate::fuel;
+use althing_protocol::{Error, SEMANTICS};
 use std::{any::Any, fmt, sync::Arc};
 use wasmtime::component::{ComponentType, Lift, Lower};
 
@@ -62,6 +63,41 @@ pub trait Host: Any + Send {
         not_offered()
     }
 
+    /// The program's tables.
+    fn tables(&mut self) -> HostResult<&mut dyn Tables> {
+        not_offered()
+    }
+
+    /// The program's later work.
+    fn later(&mut self) -> HostResult<&mut dyn Later> {
+        not_offered()
+    }
+
+    /// The person who calls, unless a program does.
+    fn person(&mut self) -> HostResult<Option<Person>> {
+        not_offered()
+    }
+
+    /// Whether the caller is a member of `role`.
+    fn has_role(&mut self, _role: &str) -> HostResult<bool> {
+        not_offered()
+    }
+
+    /// Where this step of a migration begins. `None` in its first step, and outside a migration.
+    fn cursor(&self) -> Option<&str> {
+        None
+    }
+
+    /// Asks for another step of the migration.
+    fn continue_at(&mut self, _cursor: String) -> HostResult<()> {
+        not_offered()
+    }
+
+    /// The semantics version that the call runs under.
+    fn semantics(&self) -> u32 {
+        SEMANTICS
+    }
+
     /// The caller, the time and the other context of this call.
     fn context(&self) -> &CallContext;
 
@@ -81,6 +117,97 @@ pub trait Host: Any + Send {
 
     /// Receives the trace of a completed host call.
     fn observe(&mut self, _: Observed) {}
+}
+
+/// A program's tables. Keys, rows, ranges and pages are JSON, as `wit/contract/tables.wit` describes them.
+pub trait Tables {
+    /// The row with `key`.
+    fn get(
+        &mut self,
+        table: &str,
+        key: &str,
+        effort: &mut TableEffort,
+    ) -> HostResult<Option<String>>;
+
+    /// Adds a row, and returns it.
+    fn insert(&mut self, table: &str, row: &str, effort: &mut TableEffort) -> HostResult<String>;
+
+    /// Adds or replaces a row, and returns it.
+    fn put(&mut self, table: &str, row: &str, effort: &mut TableEffort) -> HostResult<String>;
+
+    /// Changes some columns of a row, and returns it.
+    fn update(
+        &mut self,
+        table: &str,
+        key: &str,
+        changes: &str,
+        effort: &mut TableEffort,
+    ) -> HostResult<String>;
+
+    /// Deletes a row. Returns whether it was there.
+    fn delete(&mut self, table: &str, key: &str, effort: &mut TableEffort) -> HostResult<bool>;
+
+    /// A page of the rows in `range`.
+    fn page(&mut self, table: &str, range: &str, effort: &mut TableEffort) -> HostResult<String>;
+}
+
+/// Counters for the work on a table. Like [`Effort`], they may depend only on the state.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TableEffort {
+    /// Look-ups and scans.
+    pub reads: u64,
+    /// Pairs that scans have returned.
+    pub scanned: u64,
+    /// Keys that were put or deleted.
+    pub writes: u64,
+    /// Bytes of those keys and their values.
+    pub written_bytes: u64,
+    /// Bytes of stored rows and declarations that were decoded.
+    pub decoded_bytes: u64,
+}
+
+impl TableEffort {
+    /// The price of this work.
+    pub fn fuel(self) -> u64 {
+        self.reads * fuel::DB_READ
+            + self.scanned * fuel::DB_SCAN_PAIR
+            + self.writes * fuel::DB_WRITE
+            + self.written_bytes * fuel::WRITE_PER_BYTE
+            + self.decoded_bytes * fuel::JSON_PER_BYTE
+    }
+}
+
+/// A program's later work.
+pub trait Later {
+    /// Schedules `call` for the time `at_us`.
+    fn call(&mut self, call: LaterCall, at_us: u64) -> HostResult<()>;
+
+    /// Dispatches the `job`, given as JSON, and schedules `then` for its end.
+    fn job(&mut self, job: &str, then: LaterCall) -> HostResult<()>;
+
+    /// Drops the item `name`. Returns whether it was there.
+    fn cancel(&mut self, name: &str) -> HostResult<bool>;
+}
+
+/// A call of one of the program's own methods.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LaterCall {
+    /// The name by which the program can cancel it.
+    pub name: String,
+    /// The method.
+    pub method: String,
+    /// The args, as JSON.
+    pub args: String,
+}
+
+/// The person who calls.
+#[derive(Clone, Debug, PartialEq, Eq, ComponentType, Lower)]
+#[component(record)]
+pub struct Person {
+    /// The person's id.
+    pub id: String,
+    /// The name for display.
+    pub name: String,
 }
 
 /// A program's access to capsules, and its holds on them.

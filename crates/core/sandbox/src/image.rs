@@ -109,13 +109,26 @@ impl Image {
 
     /// The lowest semantics version that supports the image's world and all its imports.
     pub fn semantics_min(&self) -> u32 {
-        let engine = self.0.pre.engine();
+        let uses = |added: &[imports::Interface]| added.iter().any(|(name, _)| self.imports(name));
+        if uses(imports::CONTRACT_SINCE_4) {
+            4
+        } else if uses(imports::CONTRACT_SINCE_2) || self.kind() == Kind::Placement {
+            2
+        } else {
+            1
+        }
+    }
+
+    /// Whether the image imports `tables`, and so declares them.
+    pub fn has_tables(&self) -> bool {
+        self.imports(imports::TABLES)
+    }
+
+    fn imports(&self, interface: &str) -> bool {
         let component = self.0.pre.component().component_type();
-        let is_new = |name: &str| imports::CONTRACT_SINCE_2.iter().any(|(new, _)| *new == name);
-        let has_new_import = component.imports(engine).any(|(name, import)| {
-            is_new(name) && matches!(import.ty, ComponentItem::ComponentInstance(_))
-        });
-        if has_new_import || self.kind() == Kind::Placement { 2 } else { 1 }
+        component.imports(self.0.pre.engine()).any(|(name, import)| {
+            name == interface && matches!(import.ty, ComponentItem::ComponentInstance(_))
+        })
     }
 
     /// Returns an instance's initial linear memory size.

@@ -44,8 +44,14 @@ static CONTRACT_1: World = World {
     optional: &[(MIGRATION, "migrate", "func(string) -> result<_, string>")],
 };
 
-static CONTRACT: World =
+/// The frozen contract world for semantics 2 and 3.
+static CONTRACT_2: World =
     World { imports: &[imports::CONTRACT, imports::CONTRACT_SINCE_2], ..CONTRACT_1 };
+
+static CONTRACT: World = World {
+    imports: &[imports::CONTRACT, imports::CONTRACT_SINCE_2, imports::CONTRACT_SINCE_4],
+    ..CONTRACT_1
+};
 
 static PLACEMENT: World = World {
     kind: Kind::Placement,
@@ -81,7 +87,11 @@ const RESERVED_PREFIX: &str = "althing:";
 /// Infers a component's world from its `exports`. A complete set of contract or actor exports wins. Otherwise, if there
 /// are no contract exports, `decide` implies a placement program and any actor export implies an actor.
 pub(crate) fn world(semantics: u32, exports: &[String]) -> &'static World {
-    let contract = if semantics >= 2 { &CONTRACT } else { &CONTRACT_1 };
+    let contract = match semantics {
+        ..=1 => &CONTRACT_1,
+        2 | 3 => &CONTRACT_2,
+        4.. => &CONTRACT,
+    };
     if contract.is_whole(exports) {
         return contract;
     }

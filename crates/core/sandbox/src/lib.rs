@@ -59,7 +59,8 @@ pub use engine::{Engine, LoadError};
 pub use functions::Progress;
 pub use host::{
     CallContext, Callee, Caller, CapsuleInfo, Deleted, Effort, Halt, Holds, Host, HostError,
-    HostResult, Level, Observed, Order, Page, Pair, Range, Streams,
+    HostResult, Later, LaterCall, Level, Observed, Order, Page, Pair, Person, Range, Streams,
+    TableEffort, Tables,
 };
 pub use image::Image;
 pub use inspect::{Inspection, Kind, inspect, inspect_under};

@@ -102,7 +102,7 @@ impl Code {
             key: Mutex::default(),
             version: Arc::new(version.clone()),
             config: json!({"name": name, "realm": realm, "member": member, "settings": record.settings(), "limits": limits}).to_string(),
-            flood: FloodGuard::default(),
+            flood: FloodGuard::new(version.manifest.limits.notices_per_hour),
             rate: RateLimit::per_minute(NonZeroU32::new(limits.calls_per_minute).unwrap_or(NonZeroU32::MIN)),
         };
         Ok((Arc::new(code), files))

@@ -16,6 +16,7 @@ struct Limit {
     count_max: usize,
     period: Duration,
     unit: &'static str,
+    remedy: &'static str,
 }
 
 impl Limit {
@@ -30,30 +31,35 @@ impl Limit {
     }
 }
 
-const LIMITS: [Limit; 2] = [
-    Limit {
-        operation: NOTIFY,
-        count_max: 30,
-        period: Duration::from_secs(3_600),
-        unit: "notices an hour",
-    },
-    Limit {
-        operation: PUBLISH,
-        count_max: 120,
-        period: Duration::from_secs(60),
-        unit: "MQTT messages a minute",
-    },
-];
+const MESSAGES_PER_MINUTE: usize = 120;
 
 /// Counts what an extension has sent from this node since its last reload.
-#[derive(Default)]
 pub(crate) struct FloodGuard {
-    /// The times of recent calls, for each of [`LIMITS`].
-    sent: [Mutex<VecDeque<Instant>>; LIMITS.len()],
+    limits: [Limit; 2],
+    /// The times of recent calls, for each limit.
+    sent: [Mutex<VecDeque<Instant>>; 2],
     exceeded: OnceLock<String>,
 }
 
 impl FloodGuard {
+    pub(crate) fn new(notices_per_hour: u32) -> Self {
+        let notices = Limit {
+            operation: NOTIFY,
+            count_max: notices_per_hour as usize,
+            period: Duration::from_secs(3_600),
+            unit: "notices an hour",
+            remedy: "send fewer, or raise limits.notices_per_hour",
+        };
+        let messages = Limit {
+            operation: PUBLISH,
+            count_max: MESSAGES_PER_MINUTE,
+            period: Duration::from_secs(60),
+            unit: "MQTT messages a minute",
+            remedy: "send fewer",
+        };
+        Self { limits: [notices, messages], sent: Default::default(), exceeded: OnceLock::new() }
+    }
+
     /// Runs `call`, unless `operation` has reached its limit. Failures do not count, so that retrying an unreachable
     /// receiver is not a flood.
     pub(crate) async fn run<T>(
@@ -62,7 +68,7 @@ impl FloodGuard {
         now: Instant,
         call: impl Future<Output = Result<T>>,
     ) -> Result<T> {
-        let mut all = LIMITS.iter().zip(&self.sent);
+        let mut all = self.limits.iter().zip(&self.sent);
         let Some((limit, sent)) = all.find(|(limit, _)| limit.operation == operation) else {
             return call.await;
         };
@@ -70,7 +76,8 @@ impl FloodGuard {
             let words = format!("{} {}", limit.count_max, limit.unit);
             self.exceeded.get_or_init(|| words.clone());
             return Err(Error::exhausted(format!(
-                "{operation}: an extension may send at most {words}; send fewer"
+                "{operation}: an extension may send at most {words}; {}",
+                limit.remedy
             )));
         }
         call.await.inspect_err(|_| {
@@ -94,8 +101,8 @@ mod tests {
 
     #[tokio::test]
     async fn only_successful_calls_within_the_period_count() {
-        for Limit { operation, count_max, period, .. } in LIMITS {
-            let guard = FloodGuard::default();
+        for Limit { operation, count_max, period, .. } in FloodGuard::new(35).limits {
+            let guard = FloodGuard::new(35);
             let start = Instant::now();
             for _ in 0..count_max {
                 guard

@@ -13,6 +13,7 @@ use althing_operations::{Caller, Context, Freshness, text::on_one_line};
 use althing_protocol::{Error, Result, SecretKey, json};
 use althing_realm::now_us;
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::{
     sync::{
@@ -33,12 +34,16 @@ const SHOWN_CHARS_MAX: usize = 300;
 const TARGETS: [&str; 7] = ["entry", "path", "key", "prefix", "actor", "program", "topic"];
 /// The delay of a device demand beyond `calls_per_minute`. It is not refused, because it may switch a heater off.
 const DEMAND_DELAY: Duration = Duration::from_millis(100);
+/// Not an operation: its field `value` is the result of the job that the instance is running.
+const JOB_ANSWER: &str = "job.answer";
 
 /// What an instance was started for.
 #[derive(Clone, Copy)]
 pub(crate) enum Purpose {
     /// `init`, events and schedules, on the nodes that the placement selects.
     Events,
+    /// `init` and one job after the other, on the same nodes.
+    Jobs,
     /// One request, on any member.
     Request(RequestFacts),
 }
@@ -50,6 +55,8 @@ pub(crate) struct HostCalls {
     pub(crate) code: Arc<Code>,
     /// The node's runtime.
     pub(crate) runtime: Handle,
+    /// The JSON that the guest has given as its job's result.
+    pub(crate) answer: Mutex<Option<String>>,
     purpose: Purpose,
     written: Arc<AtomicU64>,
     ended: CancellationToken,
@@ -76,6 +83,7 @@ impl HostCalls {
             shared_state: Arc::clone(shared_state),
             code: Arc::clone(code),
             runtime: Handle::current(),
+            answer: Mutex::default(),
             purpose,
             written: Arc::default(),
             ended,
@@ -127,7 +135,7 @@ impl HostCalls {
             // The event is already applied locally, but wait for our own writes, which may have gone to another node in
             // an election.
             Purpose::Events => Freshness::AtLeast(self.written.load(Ordering::Relaxed)),
-            Purpose::Request(_) => Freshness::Linearizable,
+            Purpose::Jobs | Purpose::Request(_) => Freshness::Linearizable,
         };
         let caller = Caller::new(key.public(), role);
         let authority = Arc::new(Acting {
@@ -190,6 +198,10 @@ impl HostCalls {
     async fn run(&self, operation: String, admitted: Admitted) -> Result<Value> {
         if admitted.is_delayed {
             sleep(DEMAND_DELAY).await;
+        }
+        if operation == JOB_ANSWER && matches!(self.purpose, Purpose::Jobs) {
+            *self.answer.lock() = Some(admitted.input["value"].to_string());
+            return Ok(Value::Null);
         }
         let context = self.context().await?;
         let node = self.extensions.running_node()?;

@@ -20,7 +20,10 @@ use std::{
     },
     time::{Duration, Instant},
 };
-use tokio::{sync::oneshot, time::timeout};
+use tokio::{
+    sync::oneshot,
+    time::{sleep, timeout},
+};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use wasmtime::{
     AsContextMut, Store,
@@ -30,6 +33,8 @@ use wasmtime::{
 /// A batch shares one call's limits, so it ends after this time or after using 1/`BATCH_SHARE` of a limit.
 const BATCH_MAX: Duration = Duration::from_millis(10);
 const BATCH_SHARE: u32 = 100;
+/// The pause between steps of long work, so that a guest that is always busy does not starve others.
+pub(crate) const STEP_PAUSE: Duration = Duration::from_millis(2);
 
 /// The WIT type `progress`.
 #[derive(Clone, Copy, PartialEq, ComponentType, Lift)]
@@ -45,6 +50,7 @@ pub(crate) enum Handled {
 /// A running extension. Dropping it terminates the guest, even mid-call.
 pub(crate) struct Instance {
     pub(crate) code: Arc<Code>,
+    calls: Arc<HostCalls>,
     running: Running,
     _ends_calls: DropGuard,
 }
@@ -61,23 +67,24 @@ impl Instance {
         extensions: &Arc<Extensions>,
         shared_state: &Arc<SharedState>,
         code: Arc<Code>,
+        purpose: Purpose,
     ) -> Result<Self> {
         let ended = CancellationToken::new();
-        let calls = HostCalls::new(extensions, shared_state, &code, Purpose::Events, ended.clone());
+        let calls = HostCalls::new(extensions, shared_state, &code, purpose, ended.clone());
         let running = match &code.compiled {
             Compiled::Plain(plain) => {
-                let gate = Gate { raw: RawState::default(), calls };
+                let gate = Gate { raw: RawState::default(), calls: Arc::clone(&calls) };
                 let bounds = bounds(code.limits());
                 let guest =
                     Guest::start(bounds, "althing-ext", &plain.program, &shared_state.lines, gate)?;
                 Running::Plain(guest, Arc::clone(plain))
             }
             Compiled::App(app) if app.init.is_some() || code.version.manifest.has_events() => {
-                Running::App(Resident::start(app, calls)?)
+                Running::App(Resident::start(app, Arc::clone(&calls))?)
             }
             Compiled::App(_) => Running::Nothing,
         };
-        let instance = Self { code, running, _ends_calls: ended.drop_guard() };
+        let instance = Self { code, calls, running, _ends_calls: ended.drop_guard() };
         let (started,) = instance.within("init", INIT_MAX, instance.init()).await?;
         started.map_err(|reason| Error::guest_failed(format!("init: {reason}")))?;
         Ok(instance)
@@ -122,6 +129,20 @@ impl Instance {
         } else {
             done.store(letters.len(), Ordering::Relaxed);
             Ok(Ok(Handled::Done))
+        }
+    }
+
+    /// Runs one attempt at a job, and returns its result as JSON. The errors are those of [`Self::on_events`].
+    pub(crate) async fn on_job(&self, job: Arc<Letter>) -> Result<Result<String, String>> {
+        self.calls.answer.lock().take();
+        loop {
+            match self.on_events(vec![Arc::clone(&job)], Arc::default()).await? {
+                Ok(Handled::More) => sleep(STEP_PAUSE).await,
+                Ok(Handled::Done) => {
+                    return Ok(Ok(self.calls.answer.lock().take().unwrap_or_default()));
+                }
+                Err(reason) => return Ok(Err(reason)),
+            }
         }
     }
 

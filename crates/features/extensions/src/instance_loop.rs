@@ -9,6 +9,7 @@ use crate::{
     record::{Progress, Record},
     runner::Runner,
     shared_state::SharedState,
+    worker,
 };
 use althing_context::lease::{Lease, LeaseTerms};
 use althing_plugins::Level;
@@ -130,7 +131,10 @@ impl InstanceLoop {
             () = self.relieved(duty) => return Ok(()),
         };
         let runner = Runner::new(&self.extensions, &self.shared_state, duty, lease, progress);
-        runner.run(self.relieved(duty)).boxed().await;
+        select! {
+            () = runner.run(self.relieved(duty)).boxed() => {}
+            () = worker::run(&self.extensions, &self.shared_state).boxed() => {}
+        }
         Ok(())
     }
 

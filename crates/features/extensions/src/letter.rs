@@ -44,6 +44,7 @@ pub(crate) enum Cause {
     Published { need: RequiredGrant, topic: String, publisher: String },
     Reading { need: RequiredGrant, author: PublicKey },
     Schedule { name: String },
+    Job { id: u64 },
     Resync(Reason),
 }
 
@@ -74,6 +75,21 @@ impl Letter {
         })
     }
 
+    /// An attempt at `job`. It is in no queue.
+    pub(crate) fn job(job: &v1::Job) -> Arc<Self> {
+        let spec = job.spec.clone().unwrap_or_default();
+        let payload = json!({
+            "id": job.id,
+            "type": spec.job_type,
+            "arguments": spec.arguments.parse::<Value>().unwrap_or_else(|_| json!({})),
+            "attempt": job.attempt,
+            // A realm that was restored from a backup gives its ids out again.
+            "key": format!("{}-{}", job.requested_us, job.id),
+        });
+        let (cause, payload) = (Cause::Job { id: job.id }, payload.to_string());
+        Arc::new(Self { cause, payload, cursor: 0, time_us: job.claimed_us })
+    }
+
     /// The first argument of `on-event`.
     pub(crate) fn topic(&self) -> &'static str {
         match self.cause {
@@ -81,6 +97,7 @@ impl Letter {
             Cause::Published { .. } => "published",
             Cause::Reading { .. } => "reading",
             Cause::Schedule { .. } => "schedule",
+            Cause::Job { .. } => "job",
             Cause::Resync(_) => "resync",
         }
     }
@@ -93,6 +110,7 @@ impl Letter {
             }
             Cause::Published { topic, .. } => format!("event {topic}"),
             Cause::Schedule { name } => format!("schedule {name}"),
+            Cause::Job { id } => format!("job {id}"),
             Cause::Resync(_) => "event resync".into(),
         }
     }
@@ -114,7 +132,7 @@ fn reaches(prefixes: &[String], path: &[u8]) -> bool {
 impl Manifest {
     /// Whether anything is delivered to `on-event`.
     pub(crate) fn has_events(&self) -> bool {
-        !Interests::of(self).is_empty() || !self.schedules.is_empty()
+        !Interests::of(self).is_empty() || !self.schedules.is_empty() || !self.jobs.is_empty()
     }
 }
 
@@ -151,7 +169,7 @@ impl Interests {
             Cause::Entry { need, .. } => reaches(&self.paths, &need.path),
             Cause::Published { topic, .. } => self.has_topic(topic),
             Cause::Reading { need, .. } => reaches(&self.readings, &need.path),
-            Cause::Schedule { .. } => true,
+            Cause::Schedule { .. } | Cause::Job { .. } => true,
             Cause::Resync(Reason::Model) => !self.paths.is_empty(),
             Cause::Resync(_) => !self.is_empty(),
         }

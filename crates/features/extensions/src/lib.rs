@@ -10,6 +10,7 @@
 //!
 //!   manifest, permit    a package's requests, and the grants they resolve to
 //!   schedule            firings, which the runner delivers between the queue's events
+//!   worker              the jobs that an extension runs, in instances beside the runner's
 //!   flood, health       limits on notices and messages; whether a device may rely on an extension
 //!   raw                 a core module in place of a component, between instance and gate
 //!   http/               apps: a fresh instance for each request, on any member
@@ -53,6 +54,7 @@ mod shown;
 mod signer;
 mod supervisor;
 mod topic;
+mod worker;
 
 pub use self::http::{
     App, HttpBody, Sender,

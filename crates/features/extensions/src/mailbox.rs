@@ -68,7 +68,7 @@ impl Mailbox {
             Cause::Published { need, publisher, .. } => {
                 (is_app || *publisher != writer) && may(need)
             }
-            Cause::Resync(_) | Cause::Schedule { .. } => true,
+            Cause::Resync(_) | Cause::Schedule { .. } | Cause::Job { .. } => true,
         };
         // The queue may still hold events for an earlier version.
         let is_heard = |letter: &Letter| {

@@ -1,6 +1,6 @@
 //! `althing.toml` of an extension.
 
-use crate::{Http, Schedule, limits::MANIFEST_BYTES_MAX, record::encode, schedule};
+use crate::{Http, Schedule, fence, limits::MANIFEST_BYTES_MAX, record::encode, schedule};
 use althing_protocol::{
     EXTENSION_ROLE, Error, ProgramId, Result, check_labels,
     limits::{GUEST_MEMORY_BYTES_MAX, PROGRAM_ID_BYTES_MAX, within},
@@ -36,6 +36,9 @@ pub struct Manifest {
     /// The extension receives an event at these times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub schedules: Vec<Schedule>,
+    /// The extension runs the jobs of these types.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub jobs: Vec<String>,
     /// Makes the extension an app, which answers HTTP requests on every member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub http: Option<Http>,
@@ -133,6 +136,13 @@ pub struct Limits {
     /// The number of its jobs that may be waiting or running at once.
     #[serde(skip_serializing_if = "is_default_jobs_max")]
     pub jobs_max: u32,
+    /// The number of notices that it may send in an hour.
+    #[serde(skip_serializing_if = "is_default_notices_per_hour")]
+    pub notices_per_hour: u32,
+}
+
+fn is_default_notices_per_hour(notices: &u32) -> bool {
+    *notices == Limits::default().notices_per_hour
 }
 
 fn is_default_jobs_max(jobs: &u32) -> bool {
@@ -149,13 +159,14 @@ impl Default for Limits {
             payload_bytes_max: 1 << 20,
             reply_bytes_max: 4 << 20,
             jobs_max: 100,
+            notices_per_hour: 30,
         }
     }
 }
 
 impl Limits {
     /// The key, value, maximum and description of each limit.
-    fn each(self) -> [(&'static str, u32, u32, String); 7] {
+    fn each(self) -> [(&'static str, u32, u32, String); 8] {
         let count = |key, count, most, of| (key, count, most, format!("{count} {of}"));
         let time = |key, ms, most, of| (key, ms, most, format!("{} s {of}", f64::from(ms) / 1e3));
         let size = |key, bytes: u32, most, of| match bytes.is_multiple_of(1 << 20) {
@@ -171,6 +182,7 @@ impl Limits {
             size("payload_bytes_max", self.payload_bytes_max, 4 << 20, "for a payload"),
             size("reply_bytes_max", self.reply_bytes_max, 16 << 20, "for a reply"),
             count("jobs_max", self.jobs_max, 10_000, "jobs at one time"),
+            count("notices_per_hour", self.notices_per_hour, 10_000, "notices an hour"),
         ]
     }
 
@@ -205,6 +217,16 @@ impl Manifest {
             series.parse::<Series>().map_err(|error| error.at("manifest: readings"))?;
         }
         schedule::check(&self.schedules).map_err(|error| error.at("manifest"))?;
+        if self.single && !self.jobs.is_empty() {
+            return refuse(
+                "jobs: run in instances of their own, which `single` forbids; drop one of the two"
+                    .into(),
+            );
+        }
+        for job_type in &self.jobs {
+            fence::check_job_type(job_type)
+                .map_err(|error| Error::invalid(error.message).at("manifest"))?;
+        }
         if let Some(http) = &self.http {
             http.check(&self.name).map_err(|error| error.at("manifest"))?;
         }

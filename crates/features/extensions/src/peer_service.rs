@@ -3,6 +3,7 @@
 use crate::{
     Audit, Called, Extension, Extensions, Lag, LogLine, Logs, Placement, VersionShown,
     code::Code,
+    host_calls::Purpose,
     instance::Instance,
     placement::Duty,
     record::{Record, Version, decode, encode},
@@ -256,8 +257,13 @@ impl Extensions {
         }
         // Catch up first, since the component and grants were only just written.
         self.realm().view(Freshness::Linearizable).await?;
-        let started =
-            Instance::start(self, &shared_state, Code::load(self, record, version).await?).await;
+        let started = Instance::start(
+            self,
+            &shared_state,
+            Code::load(self, record, version).await?,
+            Purpose::Events,
+        )
+        .await;
         let instance = started.inspect_err(|error| {
             shared_state.note(Level::Error, &format!("a reload failed: {}", error.message))
         })?;

@@ -50,6 +50,10 @@ impl Permit {
         Self { program: program.into(), method: method.into(), prefix: prefix.into() }
     }
 
+    fn for_jobs() -> Self {
+        Self::new(SYS, jobs::CLAIM, "")
+    }
+
     pub(crate) fn of(grant: &v1::Grant) -> Self {
         Self::new(&grant.program, &grant.method, &String::from_utf8_lossy(&grant.prefix))
     }
@@ -83,6 +87,10 @@ impl Permit {
     /// Rejects a single-method permit that is unusable or could mislead the owner.
     pub(crate) fn check(&self) -> Result<()> {
         let methods = "The methods for the tree are get, list, put and delete";
+        // Only the node uses this one, for the job types of the manifest.
+        if *self == Self::for_jobs() {
+            return Ok(());
+        }
         fence::check(&self.need())
             .map_err(|it| Error::invalid(format!("{}. {methods}", it.message)))?;
         ProgramId::new(&self.program)?;
@@ -133,6 +141,7 @@ impl Permit {
                 Some(_) => ("start", format!("jobs of the type {prefix}")),
             },
             (SYS, jobs::READ) => ("see", "all jobs, with their arguments, answers and logs".into()),
+            (SYS, jobs::CLAIM) => ("run", "the jobs of the types that its manifest lists".into()),
             (SYS, jobs::CANCEL) => ("cancel", "its own jobs".into()),
             (SYS, jobs::RETRY) => ("retry", "its own jobs".into()),
             (NODE, "ocr") => ("use", "text recognition (OCR)".into()),
@@ -206,6 +215,12 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<Gr
                 permits: [permit].into(),
             });
         }
+    }
+    if !manifest.jobs.is_empty() {
+        all.push(GrantRequest {
+            reason: "To run jobs.".into(),
+            permits: [Permit::for_jobs()].into(),
+        });
     }
     if all.iter().map(|asked| asked.permits.len()).sum::<usize>() > PERMITS_MAX {
         return Err(Error::invalid(format!(

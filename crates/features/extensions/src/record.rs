@@ -86,6 +86,10 @@ impl Version {
                 "It has a different publisher: {new} signed it, and {old} signed the active version."
             ));
         }
+        let is_new = |name: &&String| !old.is_some_and(|old| old.manifest.jobs.contains(name));
+        news.extend(self.manifest.jobs.iter().filter(is_new).map(|name| {
+            format!("It runs the jobs of the type {name}: it sees their arguments, and decides their results.")
+        }));
         news.extend(self.manifest.http.iter().flat_map(|http| http.news(record.http())));
         if self.has_storage && !old.is_some_and(|old| old.has_storage) {
             news.push(

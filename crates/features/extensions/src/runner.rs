@@ -3,7 +3,8 @@
 use crate::{
     Extensions,
     code::Code,
-    instance::{Handled, Instance},
+    host_calls::Purpose,
+    instance::{Handled, Instance, STEP_PAUSE},
     letter::{Cause, Letter, Reason},
     limits::{CRASHES_MAX, DRAIN_MAX, PAUSE_MAX},
     mailbox::Mailbox,
@@ -32,8 +33,6 @@ use tokio::{
 
 /// Initial backoff after a failure. Doubles each time.
 const PAUSE_FIRST: Duration = Duration::from_millis(100);
-/// The pause between steps of long work, so that a guest that is always busy does not starve others.
-const STEP_PAUSE: Duration = Duration::from_millis(2);
 /// Minimum interval between cursor writes. Also the timeout for the final write on shutdown.
 const SAVE_EVERY: Duration = Duration::from_secs(1);
 /// An idle extension saves its cursor once per this many log entries.
@@ -218,8 +217,10 @@ impl Runner {
             self.code = Some(Code::load(&self.extensions, record, version).await?);
         }
         if let (Some(code), None) = (self.code.clone(), &self.instance) {
-            self.instance =
-                Some(Instance::start(&self.extensions, &self.shared_state, code).await?);
+            self.instance = Some(
+                Instance::start(&self.extensions, &self.shared_state, code, Purpose::Events)
+                    .await?,
+            );
         }
         Ok(())
     }

@@ -3,10 +3,12 @@
 //! Ids are immutable because keys, grants and programs refer to them; titles are display-only. Each title is stored
 //! under a separate key, so that a change of title leaves the main record as it is.
 
-use crate::NodeContext;
-use crate::records::{self, Folder, Record};
+use crate::{
+    NodeContext,
+    records::{self, Folder, Record},
+};
 use althing_operations::text::{on_one_line, steers};
-use althing_protocol::{Error, Result, sys};
+use althing_protocol::{Error, Result, people, sys};
 use althing_realm::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -44,7 +46,7 @@ impl TitleKind {
         Folder::new(match self {
             Self::Series => "/.althing/nodes/titles/series/",
             Self::Automation => "/.althing/nodes/titles/automations/",
-            Self::Person => "/.althing/nodes/titles/people/",
+            Self::Person => people::TITLES,
         })
     }
 

@@ -34,7 +34,9 @@ pub use crate::{
             Answer as QueryAnswer, DescribeInput, Description as ProgramDescription, Lines,
             LogsInput as ProgramLogsInput, QueryInput,
         },
+        query_logs::QueryLogs,
         semantics::{SemanticsShown, SwitchChecked},
+        tables::{TableRows, TableRowsInput},
     },
 };
 pub use althing_operations::{Nothing, api::JOBS_CHECKPOINT, sys::SwitchInput};
@@ -117,6 +119,10 @@ pub const PROGRAM_LIST: Op<Nothing, Programs> = Op::new("query:program.list.v1")
 pub const PROGRAM_LOGS: Op<ProgramLogsInput, Lines> = Op::new("query:program.logs.v1");
 /// Runs a query of a contract.
 pub const PROGRAM_QUERY: Op<QueryInput, QueryAnswer> = Op::new("query:program.query.v1");
+/// The lines that a program's queries logged on the other members.
+pub const PROGRAM_QUERY_LOGS: Op<DescribeInput, QueryLogs> = Op::new("query:program.query_logs.v1");
+/// A page of a table's rows.
+pub const PROGRAM_ROWS: Op<TableRowsInput, TableRows> = Op::new("query:program.rows.v1");
 /// Returns a program's details.
 pub const PROGRAM_SHOW: Op<ProgramShowInput, ProgramShown> = Op::new("query:program.show.v1");
 /// The state of the realm on one node.

@@ -58,9 +58,12 @@ pub mod members {
 /// Outputs of `program.*`, `image.*` and `actor.logs`.
 pub mod programs {
     pub use crate::operations::{
-        catalog::{DataVersion, Disabled, Image, Program, Programs, Shown},
+        catalog::{
+            ContractUpgrade, DataVersion, Disabled, Image, LaterWork, Program, Programs, Shown,
+        },
         program_keys::{ProgramKey, ProgramKeys},
         programs::{Answer, Description, Lines},
+        tables::{StoredTable, TableRows},
     };
     pub use althing_realm::{ImageState, ImageStatus, LoggedLine};
 }

@@ -3,9 +3,11 @@
 //! `requests` runs operations and transfers, `authority` checks grants, and `instructions` guards what enters the log.
 
 mod authority;
+mod idempotency;
 mod instructions;
 mod requests;
 
+pub(crate) use idempotency::KeyHeaders;
 pub(crate) use instructions::{head, memory_for_envelope};
 
 use crate::admission::Admission;
@@ -47,6 +49,7 @@ pub(crate) struct Host {
     pub(crate) watches: Arc<watch::Hub>,
     pub(crate) features: NodeFeatures,
     pub(crate) tickets: Arc<Tickets>,
+    releases: idempotency::Releases,
     pub(crate) settings: Settings,
     /// Cancelled when the node stops, which ends all long-running work.
     pub(crate) stopping: CancellationToken,
@@ -54,7 +57,7 @@ pub(crate) struct Host {
 
 althing_realm::prove_send_sync! { Host {
     realm, registry, callers, visitors, node, reach, admission, metrics, house, watches, features, tickets,
-    settings, stopping, catching_up,
+    settings, stopping, catching_up, releases,
 } }
 
 impl Host {
@@ -77,7 +80,7 @@ impl Host {
         operations.extend(house::operations(&house));
         operations.extend(doctor::operations(&doctor, &house));
         operations.extend(features.all.operations());
-        operations.push(ping::operation());
+        operations.push(ping::operation(&realm));
         let tickets = Arc::default();
         operations.extend(board::operations(&tickets, features.drivers.as_ref()));
         let listed = Arc::default();
@@ -92,6 +95,7 @@ impl Host {
             house,
             features,
             tickets,
+            releases: idempotency::Releases::default(),
             admission: Admission::new(&settings.limits),
             stopping,
             realm,

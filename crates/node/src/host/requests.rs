@@ -1,16 +1,14 @@
 //! Runs operations and transfers within the node's limits, and as their terms demand.
 
-use super::{Host, stopping};
-use crate::admission::Permit;
-use crate::safeguards::Safeguard;
-use crate::spelling;
+use super::{Host, KeyHeaders, stopping};
+use crate::{admission::Permit, safeguards::Safeguard, spelling};
 use althing_context::{ProblemReport, RunningNode};
 use althing_extensions::extension_of;
-use althing_operations::memory::{BUDGET, FREE_BYTES_MAX, Share};
 use althing_operations::{
     Authority, Caller, Context, Effect, Freshness, GrantCheck, Operation, Polls, Registry,
+    memory::{BUDGET, FREE_BYTES_MAX, Share},
 };
-use althing_protocol::{Error, PublicKey, Result, json::Shape};
+use althing_protocol::{Error, PublicKey, Result, idempotency::Once, json::Shape};
 use futures::{FutureExt, future::BoxFuture};
 use serde_json::Value;
 use std::sync::Arc;
@@ -45,7 +43,24 @@ impl Host {
         input: Value,
         read: Freshness,
     ) -> Result<Value> {
-        self.run(self.context(caller, read), operation, input).await
+        self.call_with(KeyHeaders::default(), caller, operation, input, read).await
+    }
+
+    /// Like [`Self::call`], for a request that may have an idempotency key.
+    pub(crate) async fn call_with(
+        self: &Arc<Self>,
+        headers: KeyHeaders,
+        caller: Caller,
+        operation: &str,
+        input: Value,
+        read: Freshness,
+    ) -> Result<Value> {
+        let once = self.releases.exchange(caller.key, headers);
+        // A leader of the previous release could not read the instructions.
+        if once.is_some() && operation.starts_with("action:") {
+            self.realm.check_upgraded("idempotency key")?;
+        }
+        self.run(self.context(caller, read), operation, input, once).await
     }
 
     /// Runs a transfer of bytes, which is not an operation. `work` holds the permit until the transfer completes.
@@ -72,7 +87,13 @@ impl Host {
     }
 
     /// Every call from a client or an extension goes through here.
-    async fn run(&self, context: Context, operation: &str, input: Value) -> Result<Value> {
+    async fn run(
+        &self,
+        context: Context,
+        operation: &str,
+        input: Value,
+        once: Option<Once>,
+    ) -> Result<Value> {
         let caller = &context.caller;
         let resolved = self.registry.resolve(operation);
         let name = resolved.as_ref().map_or("unknown", |found| found.descriptor().name.as_str());
@@ -87,7 +108,7 @@ impl Host {
             let output = tokio::select! {
                 biased;
                 () = self.stopping.cancelled(), if terms.polls.is_some() => Err(stopping()),
-                output = self.perform_on_current_grants(&context, operation, input) => output,
+                output = self.perform_on_current_grants(&context, operation, input, once) => output,
             };
             let output = output.map_err(|error| self.reword_for(caller, error))?;
             self.follow_up(&context, terms.effect, output).await
@@ -115,21 +136,22 @@ impl Host {
         context: &Context,
         operation: &Operation,
         input: Value,
+        once: Option<Once>,
     ) -> Result<Value> {
         let terms = operation.terms();
         // A long poll would wait twice, and checks each item as it arrives.
         if terms.check != GrantCheck::BeforeAnswer || terms.polls.is_some() {
-            return self.perform(context, operation, input).await;
+            return self.perform(context, operation, input, once).await;
         }
         let grants = || self.realm.grants().ok().map(|(table, _)| table);
         // As text, the input takes a fraction of the memory.
         let (before, text) = (grants(), input.to_string());
-        let output = self.perform(context, operation, input).await;
+        let output = self.perform(context, operation, input, None).await;
         if before.zip(grants()).is_none_or(|(before, after)| Arc::ptr_eq(&before, &after)) {
             return output;
         }
         let input = text.parse().map_err(|error| Error::internal(format!("input: {error}")))?;
-        self.perform(context, operation, input).boxed().await
+        self.perform(context, operation, input, None).boxed().await
     }
 
     /// Runs `operation` on the stored spelling of its paths, and with its safeguard.
@@ -138,6 +160,7 @@ impl Host {
         context: &Context,
         operation: &Operation,
         mut input: Value,
+        once: Option<Once>,
     ) -> Result<Value> {
         let echo = match spelling::Lookup::of(operation, &mut input) {
             Some(lookup) => {
@@ -146,7 +169,7 @@ impl Host {
             None => None,
         };
         let safeguard = operation.terms().effect.and_then(|effect| Safeguard::of(effect, &input));
-        let run = operation.run(context.clone(), input);
+        let run = operation.run_once(context.clone(), input, once);
         let mut output = match safeguard {
             Some(safeguard) => safeguard.around(&self.realm, context, run).boxed().await?,
             None => run.await?,
@@ -202,7 +225,7 @@ impl RunningNode for Host {
         operation: String,
         input: Value,
     ) -> BoxFuture<'static, Result<Value>> {
-        Box::pin(async move { self.run(context, &operation, input).await })
+        Box::pin(async move { self.run(context, &operation, input, None).await })
     }
 
     fn problem_report(&self) -> BoxFuture<'_, Result<ProblemReport>> {

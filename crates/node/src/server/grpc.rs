@@ -2,7 +2,7 @@
 
 use super::bodies::AnswerShare;
 use crate::feed::{LogFeed, stream_of};
-use crate::host::{Host, head, memory_for_envelope};
+use crate::host::{Host, KeyHeaders, head, memory_for_envelope};
 use crate::watch::{News, Start, Watched, Watcher, What};
 use althing_operations::{
     Caller, Freshness,
@@ -40,6 +40,7 @@ pub(super) struct Grpc {
 #[tonic::async_trait]
 impl Node for Grpc {
     async fn call(&self, request: Request<CallRequest>) -> Answer<CallReply> {
+        let keys = KeyHeaders::of(request.metadata().as_ref());
         let (caller, request) = admitted(request)?;
         let run = async {
             let CallRequest { operation, input_json, read_json } = request;
@@ -48,8 +49,10 @@ impl Node for Grpc {
             drop(input_json);
             let _share_of_read = self.host.memory_for(&operation, read_json.as_bytes()).await?;
             let read: Option<Freshness> = from_json("read_json", &read_json)?;
-            let output =
-                self.host.call(caller, &operation, input, read.unwrap_or_default()).await?;
+            let output = self
+                .host
+                .call_with(keys?, caller, &operation, input, read.unwrap_or_default())
+                .await?;
             let output_json = output.to_string();
             let share = AnswerShare::of(&operation, output_json.len())?;
             let mut response = Response::new(CallReply { output_json });

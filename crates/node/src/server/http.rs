@@ -7,7 +7,7 @@ use super::{
 };
 use super::{board, capsules, downloads, events, identity, lending, live, log, mcp, openapi};
 use super::{own_pages, page, push, sign_in, source, watch, webdav};
-use crate::host::{Host, head, memory_for_envelope};
+use crate::host::{Host, KeyHeaders, head, memory_for_envelope};
 use crate::metrics;
 use althing_operations::{Descriptors, Freshness, text::decode_base64};
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
@@ -16,7 +16,7 @@ use althing_realm_api::show_outcome;
 use axum::body::Body;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, Query, Request, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header, request::Parts};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
@@ -102,13 +102,14 @@ struct Named {
     operation: String,
 }
 
-async fn call(Admitted { host, caller }: Admitted, body: Body) -> Reply<Response> {
-    let body = bodies::read(&host, body).await?;
+async fn call(Admitted { host, caller }: Admitted, request: Request) -> Reply<Response> {
+    let keys = KeyHeaders::of(request.headers())?;
+    let body = bodies::read(&host, request.into_body()).await?;
     let named: Named = serde_json::from_slice(&body).map_err(|error| malformed("body", &error))?;
     let _share = host.memory_for(&named.operation, &body).await?;
     let CallRequest { operation, input, read } = from_json("body", &body)?;
     drop(body);
-    let output = host.call(caller, &operation, input, read).await?;
+    let output = host.call_with(keys, caller, &operation, input, read).await?;
     answer(&operation, &Value::from_iter([("output", output)]))
 }
 
@@ -130,9 +131,10 @@ struct CallParameters {
 async fn call_operation(
     Admitted { host, caller }: Admitted,
     operation: Result<Path<String>, PathRejection>,
-    uri: Uri,
-    body: Body,
+    request: Request,
 ) -> Reply<Response> {
+    let (Parts { uri, headers, .. }, body) = request.into_parts();
+    let keys = KeyHeaders::of(&headers)?;
     let Path(operation) = operation.map_err(|error| {
         Error::invalid(format!(
             "path {}: {error}; end it with the name of an operation",
@@ -145,7 +147,7 @@ async fn call_operation(
     let _share = host.memory_for(&operation, &body).await?;
     let input = if body.is_empty() { Map::new() } else { from_json("body", &body)? };
     drop(body);
-    answer(&operation, &host.call(caller, &operation, input.into(), read).await?)
+    answer(&operation, &host.call_with(keys, caller, &operation, input.into(), read).await?)
 }
 
 /// Instructions signed by their author.

@@ -58,6 +58,9 @@ pub struct Identity {
     /// The members that listen on the network, voters first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<IdentityMember>,
+    /// Whether the realm honours `Idempotency-Key`. It does once its upgrade has ended.
+    #[serde(default)]
+    pub takes_idempotency_keys: bool,
 }
 
 /// A member that a client can fail over to.
@@ -84,6 +87,7 @@ pub(super) async fn identity(
             .map(|it| HEXLOWER.encode(&Sha256::digest(&it.certificate))),
         signature: shown.map(|it| BASE64.encode(&it.signature)),
         is_self_made: tls.map(|it| it.authority.is_some()),
+        takes_idempotency_keys: host.realm.is_upgraded() == Ok(true),
         ..Identity::default()
     };
     if told.url.is_some() {

@@ -10,6 +10,7 @@ mod leases;
 mod members;
 mod programs;
 mod semantics;
+mod tables;
 
 pub use grants::*;
 pub use instructions::*;
@@ -18,6 +19,7 @@ pub use leases::*;
 pub use members::*;
 pub use programs::*;
 pub use semantics::SwitchInput;
+pub use tables::*;
 
 use crate::Operation;
 use althing_protocol::{Error, Result, v1};
@@ -31,6 +33,7 @@ pub fn actions() -> Vec<Operation> {
     all.extend(leases::actions());
     all.extend(grants::actions());
     all.extend(programs::actions());
+    all.push(tables::action());
     all.extend(members::actions());
     all.extend(semantics::actions());
     all.extend(instructions::actions());

@@ -9,6 +9,17 @@ pub struct Failure {
     /// When to try again, in milliseconds; 0 when trying again is pointless.
     #[prost(uint64, tag = "3")]
     pub retry_after_ms: u64,
+    /// Set if a contract has refused, rather than crashed.
+    #[prost(message, optional, tag = "5")]
+    pub refusal: ::core::option::Option<Refusal>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Refusal {
+    #[prost(string, tag = "1")]
+    pub code: ::prost::alloc::string::String,
+    /// JSON.
+    #[prost(string, tag = "2")]
+    pub data: ::prost::alloc::string::String,
 }
 /// Emitted by an instruction, delivered after its entry is applied.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -113,6 +124,24 @@ pub struct Instruction {
     pub method: ::prost::alloc::string::String,
     #[prost(bytes = "vec", tag = "3")]
     pub args: ::prost::alloc::vec::Vec<u8>,
+    /// From semantics 4 on.
+    #[prost(message, optional, tag = "4")]
+    pub idempotency: ::core::option::Option<Idempotency>,
+}
+/// Makes an instruction take effect once, whichever session of its author sends it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Idempotency {
+    /// The first 16 bytes of the hash of the caller's key.
+    #[prost(bytes = "vec", tag = "1")]
+    pub key: ::prost::alloc::vec::Vec<u8>,
+    /// The same for all instructions of the request, and the place of this one among them.
+    #[prost(bytes = "vec", tag = "2")]
+    pub request: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "3")]
+    pub position: u32,
+    /// Earlier keys, in the form of `key`, that will not be sent again.
+    #[prost(bytes = "vec", repeated, tag = "4")]
+    pub released: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
 }
 /// Legacy operation: the same as the instruction sys/put.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -745,6 +774,96 @@ pub struct ProgramInfo {
     /// Images that were active, the one that was active last first.
     #[prost(message, repeated, tag = "8")]
     pub versions: ::prost::alloc::vec::Vec<ImageInfo>,
+    /// Present while a contract changes its version over many entries. It takes no calls meanwhile.
+    #[prost(message, optional, tag = "9")]
+    pub upgrade: ::core::option::Option<ContractUpgrade>,
+    /// Such an upgrade that was undone. The next activation clears it.
+    #[prost(message, optional, tag = "10")]
+    pub undone: ::core::option::Option<ContractUpgrade>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ContractUpgrade {
+    #[prost(message, optional, tag = "1")]
+    pub image: ::core::option::Option<ImageInfo>,
+    /// Index of the entry that began it.
+    #[prost(uint64, tag = "2")]
+    pub index: u64,
+    /// The event that announces the new version.
+    #[prost(string, tag = "3")]
+    pub topic: ::prost::alloc::string::String,
+    /// Whether `migrate` runs, once the changes are done.
+    #[prost(bool, tag = "4")]
+    pub migrates: bool,
+    #[prost(message, repeated, tag = "5")]
+    pub changes: ::prost::alloc::vec::Vec<TableChange>,
+    /// What `migrate` gets in its next step. Empty in its first.
+    #[prost(string, tag = "6")]
+    pub cursor: ::prost::alloc::string::String,
+    /// The steps that can still be undone.
+    #[prost(uint64, tag = "7")]
+    pub steps: u64,
+    /// Once set, the steps are being undone.
+    #[prost(message, optional, tag = "8")]
+    pub failure: ::core::option::Option<Failure>,
+    /// Whether the image is active, and the means to undo the steps are being deleted.
+    #[prost(bool, tag = "9")]
+    pub is_active: bool,
+}
+/// Work that a new declaration of a table has left to do.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TableChange {
+    #[prost(string, tag = "1")]
+    pub table: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub index: ::prost::alloc::string::String,
+    #[prost(enumeration = "table_change::Kind", tag = "3")]
+    pub kind: i32,
+    /// The last key that is done.
+    #[prost(bytes = "vec", tag = "4")]
+    pub after: ::prost::alloc::vec::Vec<u8>,
+}
+/// Nested message and enum types in `TableChange`.
+pub mod table_change {
+    #[derive(
+        Clone,
+        Copy,
+        Debug,
+        PartialEq,
+        Eq,
+        Hash,
+        PartialOrd,
+        Ord,
+        ::prost::Enumeration
+    )]
+    #[repr(i32)]
+    pub enum Kind {
+        BuildIndex = 0,
+        DropIndex = 1,
+        /// Finds the rows that do not fit the new columns.
+        CheckRows = 2,
+    }
+    impl Kind {
+        /// String value of the enum field names used in the ProtoBuf definition.
+        ///
+        /// The values are not transformed in any way and thus are considered stable
+        /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+        pub fn as_str_name(&self) -> &'static str {
+            match self {
+                Self::BuildIndex => "BUILD_INDEX",
+                Self::DropIndex => "DROP_INDEX",
+                Self::CheckRows => "CHECK_ROWS",
+            }
+        }
+        /// Creates an enum from field names used in the ProtoBuf definition.
+        pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+            match value {
+                "BUILD_INDEX" => Some(Self::BuildIndex),
+                "DROP_INDEX" => Some(Self::DropIndex),
+                "CHECK_ROWS" => Some(Self::CheckRows),
+                _ => None,
+            }
+        }
+    }
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Disabled {
@@ -1375,6 +1494,185 @@ pub struct Holdings {
     #[prost(uint64, tag = "2")]
     pub bytes: u64,
 }
+/// A table of a contract.
+#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Table {
+    /// The table's name.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The fields of each row.
+    #[prost(message, repeated, tag = "2")]
+    pub columns: ::prost::alloc::vec::Vec<TableColumn>,
+    /// The columns that identify a row.
+    #[prost(string, repeated, tag = "3")]
+    pub key: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Further orders of the rows.
+    #[prost(message, repeated, tag = "4")]
+    pub indexes: ::prost::alloc::vec::Vec<TableIndex>,
+}
+/// A field of a table's rows.
+#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TableColumn {
+    /// The column's name.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// `integer`, `number`, `text`, `boolean` or `json`.
+    #[prost(string, tag = "2")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Whether it may be null.
+    #[prost(bool, tag = "3")]
+    pub optional: bool,
+}
+/// An order of a table's rows.
+#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TableIndex {
+    /// The index's name.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The columns that it sorts by.
+    #[prost(string, repeated, tag = "2")]
+    pub columns: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Whether no two rows may agree in them. A row with a null there is left out.
+    #[prost(bool, tag = "3")]
+    pub unique: bool,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TableCount {
+    #[prost(uint64, tag = "1")]
+    pub rows: u64,
+    /// The highest number that a row has had as its key.
+    #[prost(uint64, tag = "2")]
+    pub last_id: u64,
+    /// During an upgrade, the rows that do not fit the new columns yet.
+    #[prost(uint64, tag = "3")]
+    pub misfits: u64,
+}
+/// Args of sys/tables.import.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TableImport {
+    #[prost(string, tag = "1")]
+    pub program: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub table: ::prost::alloc::string::String,
+    #[prost(message, repeated, tag = "3")]
+    pub lines: ::prost::alloc::vec::Vec<TableLine>,
+    #[prost(enumeration = "table_import::Existing", tag = "4")]
+    pub existing: i32,
+    /// The highest key of the whole import, so that the contract numbers its own rows beyond it meanwhile.
+    #[prost(uint64, tag = "5")]
+    pub last_id: u64,
+}
+/// Nested message and enum types in `TableImport`.
+pub mod table_import {
+    /// What becomes of a stored row that has the key of a line, and other values.
+    #[derive(
+        Clone,
+        Copy,
+        Debug,
+        PartialEq,
+        Eq,
+        Hash,
+        PartialOrd,
+        Ord,
+        ::prost::Enumeration
+    )]
+    #[repr(i32)]
+    pub enum Existing {
+        Refuse = 0,
+        Keep = 1,
+        Replace = 2,
+    }
+    impl Existing {
+        /// String value of the enum field names used in the ProtoBuf definition.
+        ///
+        /// The values are not transformed in any way and thus are considered stable
+        /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+        pub fn as_str_name(&self) -> &'static str {
+            match self {
+                Self::Refuse => "REFUSE",
+                Self::Keep => "KEEP",
+                Self::Replace => "REPLACE",
+            }
+        }
+        /// Creates an enum from field names used in the ProtoBuf definition.
+        pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+            match value {
+                "REFUSE" => Some(Self::Refuse),
+                "KEEP" => Some(Self::Keep),
+                "REPLACE" => Some(Self::Replace),
+                _ => None,
+            }
+        }
+    }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TableLine {
+    /// For errors.
+    #[prost(uint64, tag = "1")]
+    pub number: u64,
+    /// A JSON object.
+    #[prost(string, tag = "2")]
+    pub row: ::prost::alloc::string::String,
+}
+/// Output of sys/tables.import.
+#[derive(serde::Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TableImported {
+    #[prost(uint64, tag = "1")]
+    pub added: u64,
+    #[prost(uint64, tag = "2")]
+    pub replaced: u64,
+    /// The lines that changed nothing.
+    #[prost(uint64, tag = "3")]
+    pub kept: u64,
+}
+/// A call that a contract has scheduled.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Later {
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub method: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub args: ::prost::alloc::string::String,
+    /// 0 while it waits for its job.
+    #[prost(uint64, tag = "4")]
+    pub at_us: u64,
+    /// 0 for none.
+    #[prost(uint64, tag = "5")]
+    pub job: u64,
+    /// How many items have led to this one, each scheduling the next without a pause.
+    #[prost(uint32, tag = "6")]
+    pub hops: u32,
+    /// How often the call has failed.
+    #[prost(uint32, tag = "7")]
+    pub failures: u32,
+}
+/// The sums of a contract's later work.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Agenda {
+    #[prost(uint64, tag = "1")]
+    pub items: u64,
+    #[prost(uint64, tag = "2")]
+    pub bytes: u64,
+    /// The items whose call has failed, and the method of the last to do so.
+    #[prost(uint64, tag = "3")]
+    pub failing: u64,
+    #[prost(string, tag = "4")]
+    pub failed_method: ::prost::alloc::string::String,
+    /// No item of its queue has a lower key.
+    #[prost(bytes = "vec", tag = "5")]
+    pub floor: ::prost::alloc::vec::Vec<u8>,
+    /// When a tick next attends to the contract; 0 for never.
+    #[prost(uint64, tag = "6")]
+    pub wake_us: u64,
+}
 /// All that the state at index 0 is made of. The realm's id is the hash of these bytes.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Genesis {
@@ -1834,6 +2132,11 @@ pub struct Job {
     /// The revision of the task's package at the last claim, so that a worker need not ask whether its copy is current.
     #[prost(uint64, tag = "31")]
     pub package_revision: u64,
+    /// The contract that waits for the result, and its name for the job.
+    #[prost(string, tag = "32")]
+    pub program: ::prost::alloc::string::String,
+    #[prost(string, tag = "33")]
+    pub later: ::prost::alloc::string::String,
 }
 /// How far an attempt is.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -9,8 +9,9 @@ pub(crate) const FILE: &str = "althing.toml";
 
 const FILE_BYTES_MAX: usize = 1 << 20;
 /// Extension-only manifest keys, at the top level and in `limits`.
-const EXTENSION_KEYS: [&str; 9] = [
+const EXTENSION_KEYS: [&str; 10] = [
     "events",
+    "jobs",
     "grants",
     "settings",
     "topics",
@@ -20,13 +21,14 @@ const EXTENSION_KEYS: [&str; 9] = [
     "single",
     "http",
 ];
-const EXTENSION_LIMITS: [&str; 6] = [
+const EXTENSION_LIMITS: [&str; 7] = [
     "calls_per_minute",
     "cpu_ms_max",
     "wall_ms_max",
     "payload_bytes_max",
     "reply_bytes_max",
     "jobs_max",
+    "notices_per_hour",
 ];
 
 /// The contents of an `althing.toml`.

@@ -62,6 +62,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     })?;
     match target {
         Target::Bare => {
+            standard::check_needs_no_browser(project.name(), &module)?;
             standard::warnings(project.name(), &module).iter().for_each(|it| tools.notify(it));
         }
         Target::Wasi => standard::check_may_use_wasi(project.name(), &module)?,

@@ -51,6 +51,8 @@ export function exported(kind) {
       return deliver(instance, eventOf(topic, payload));
     } catch (error) {
       if (error instanceof AlthingError) throw error.message.toWellFormed();
+      // A job has its own attempts, and its error belongs on the job.
+      if (topic === "job") throw failure(error);
       logDefect(error);
       // After an error, the event would come for ever. A defect must end the instance instead.
       return trap();

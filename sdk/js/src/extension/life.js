@@ -22,6 +22,10 @@ export class Extension {
 
   onReading(_reading) {}
 
+  onJob(job) {
+    throw new TypeError(`job type ${job.type}: the extension has no onJob`);
+  }
+
   onRequest(_request) {}
 
   cleanup() {}
@@ -50,6 +54,11 @@ export function begin(kind, client) {
 
 /** Runs the event's handler, and gives `"done"` or `"more"`. */
 export function deliver(extension, event) {
+  if (event.type === "other" && event.topic === "job") {
+    const result = finished("onJob", () => extension.onJob(event.payload));
+    extension.client.call("job.answer", { value: result });
+    return "done";
+  }
   const hasHandler = event.type === "other" && HANDLERS.has(event.topic);
   const handler = hasHandler ? HANDLERS.get(event.topic) : "onEvent";
   const argument = hasHandler ? event.payload : event;

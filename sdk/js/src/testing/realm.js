@@ -6,9 +6,11 @@ import { ContractError, Refused } from "../errors.js";
 import { enter } from "../host.js";
 import { encoded, parse } from "../json.js";
 import { decode, encode } from "../utf8.js";
+import { Agenda } from "./agenda.js";
 import { blake3 } from "./blake3.js";
 import { CallCapsules, Capsules } from "./capsules.js";
 import { Keyspace } from "./keyspace.js";
+import { Table, callTables } from "./tables.js";
 
 const KEY_BYTES_MAX = 4 << 10;
 const VALUE_BYTES_MAX = 1 << 20;
@@ -17,6 +19,7 @@ const DELETE_KEYS_MAX = 10_000;
 const TOPIC_BYTES_MAX = 256;
 const EVENTS_MAX = 256;
 const CALL_DEPTH_MAX = 8;
+const HOPS_MAX = 1_024;
 
 /** A realm in which `contract` is the program `program`. */
 export class Realm {
@@ -33,8 +36,10 @@ export class Realm {
   logs = [];
   /** The files of the realm. */
   capsules = new Capsules();
-  /** The programs by id, for the host: contract and keyspace of each. */
+  /** The programs by id, for the host: contract, keyspace, tables and agenda of each. */
   programs = new Map();
+  /** Those who have signed in, for the host: `{ id, name, roles }` by key in hexadecimal. */
+  people = new Map();
   #program;
 
   constructor(contract, program = "test") {
@@ -55,8 +60,64 @@ export class Realm {
   /** Puts another program into the realm, for the contract to call; again: another version. */
   install(program, contract) {
     if (!contracts.kindOf(contract).isContract) throw new TypeError(`${program}: is no contract`);
-    const db = this.programs.get(program)?.db ?? new Keyspace();
-    this.programs.set(program, { contract, db });
+    const empty = { db: new Keyspace(), tables: new Map(), agenda: new Agenda() };
+    const { db, tables, agenda } = this.programs.get(program) ?? empty;
+    for (const declared of contract.declarations) {
+      tables.getOrInsert(declared.name, new Table(declared)).declared = declared;
+    }
+    this.programs.set(program, { contract, db, tables, agenda });
+  }
+
+  /** The rows of one of the program's tables, by key. */
+  rows(table) {
+    const found = this.programs.get(this.#program).tables.get(table);
+    if (found === undefined) throw new Error(`table ${table}: is not declared`);
+    return found.rows;
+  }
+
+  /** Lets the person `id` make the next calls. Each id has its own key. */
+  signIn(id, { name = id, roles = [] } = {}) {
+    this.context.author = blake3(encode(id));
+    this.people.set(this.context.author.toHex(), { id, name, roles });
+  }
+
+  /** The program's open jobs, by name. */
+  get jobs() {
+    return this.#agenda.jobs;
+  }
+
+  /** Ends the job `name` with a `value`, or as a dead letter with an `error`, and runs the call that waits for it. */
+  endJob(name, { value = null, error = null } = {}) {
+    this.#agenda.endJob(name, { value, error }, this.context.timestampUs);
+    this.advance(0);
+  }
+
+  /** Lets `ms` pass, and runs each scheduled call at its moment. If one fails, that is thrown, and it stays due. */
+  advance(ms) {
+    const endUs = this.context.timestampUs + ms * 1_000;
+    for (let hops = 0, due; (due = this.#agenda.firstDue(endUs)); hops += 1) {
+      const [name, item] = due;
+      if (item.atUs > this.context.timestampUs) [hops, this.context.timestampUs] = [0, item.atUs];
+      if (hops > HOPS_MAX + this.#agenda.items.size) throw new Error(`later work ${name}: is scheduled without end`);
+      this.#runItem(name, item);
+    }
+    this.context.timestampUs = endUs;
+  }
+
+  get #agenda() {
+    return this.programs.get(this.#program).agenda;
+  }
+
+  #runItem(name, { method, args }) {
+    const undo = this.#agenda.saved();
+    this.#agenda.items.delete(name);
+    this.context.index += 1;
+    try {
+      this.#frame({ readOnly: false }, this.#program).run("apply", method, encoded(args, "args"));
+    } catch (error) {
+      undo();
+      throw error;
+    }
   }
 
   /**
@@ -94,15 +155,15 @@ export class Realm {
     return this.#frame({ readOnly: true }).run("query", method, args);
   }
 
-  /** Tells the contract that it takes over, as when it is activated. */
+  /** Tells the contract that it takes over, as when it is activated. Runs all steps. */
   migrate(fromVersion) {
     this.context.index += 1;
     this.#frame({ readOnly: false, mayCall: false }).migrate(fromVersion);
   }
 
-  #frame(rules) {
+  #frame(rules, caller = this.context.author) {
     const all = { mayCall: true, isEntry: !rules.readOnly, ...rules };
-    return new Frame(this, this.#program, this.context.author, all, []);
+    return new Frame(this, this.#program, caller, all, []);
   }
 }
 
@@ -114,6 +175,8 @@ class Frame {
   #rules;
   #above;
   #emitted = 0;
+  /** In a migration: where this step has begun, and where the next one shall. */
+  #cursors;
 
   constructor(realm, program, caller, rules, above) {
     this.#realm = realm;
@@ -122,6 +185,19 @@ class Frame {
     this.#rules = rules;
     this.#above = above;
     this.capsules = new CallCapsules(realm.capsules, program, rules);
+    const { tables, agenda } = realm.programs.get(program);
+    const checkWrites = (what) => this.#checkWrites(what);
+    this.tables = callTables(tables, checkWrites);
+    this.later = agenda.forCall(checkWrites);
+    const person = personOf(realm, caller);
+    this.people = {
+      caller: () => person && { id: person.id, name: person.name },
+      hasRole: (role) => person?.roles.includes(role) ?? false,
+    };
+    this.steps = {
+      cursor: () => this.#cursors?.own,
+      continueAt: (next) => this.#continueAt(next),
+    };
   }
 
   run(side, method, args) {
@@ -129,11 +205,26 @@ class Frame {
   }
 
   migrate(fromVersion) {
-    this.#undoneIfRefused((contract) => contracts.migrate(contract, fromVersion));
+    this.#undoneIfRefused((contract) => {
+      do {
+        this.#cursors = { own: this.#cursors?.next };
+        contracts.migrate(contract, fromVersion);
+      } while (this.#cursors.next !== undefined);
+    });
+  }
+
+  #continueAt(next) {
+    if (this.#cursors === undefined) throw new ContractError("only `migrate` goes on in steps", "denied");
+    if (typeof next !== "string" || next === "" || next === this.#cursors.own) {
+      throw new ContractError("cursor: wants a text that differs from that of this step", "invalid");
+    }
+    this.#cursors.next = next;
   }
 
   #undoneIfRefused(run) {
-    const undo = [...this.#realm.programs.values()].map(({ db }) => db.saved());
+    const undo = [...this.#realm.programs.values()]
+      .flatMap(({ db, tables, agenda }) => [db, agenda, ...tables.values()])
+      .map((part) => part.saved());
     undo.push(this.#realm.capsules.saved());
     const emitted = this.#realm.events.length;
     const outer = enter(this);
@@ -145,6 +236,8 @@ class Frame {
       if (!(error instanceof Refused)) throw error;
       const refusal = new ContractError(error.message);
       refusal.cause = error.cause;
+      // A crash has none.
+      refusal.refusal = error.cause instanceof ContractError ? error.cause.refusal : undefined;
       throw refusal;
     } finally {
       enter(outer);
@@ -254,11 +347,20 @@ class Frame {
       const text = "programs.call: a migration can query programs, not call";
       throw new ContractError(text, "denied");
     }
-    return this.#below(program, false).run("apply", method, args);
+    return this.#ask(this.#below(program, false), "apply", method, args);
   }
 
   programsQuery(program, method, args) {
-    return this.#below(program, true).run("query", method, args);
+    return this.#ask(this.#below(program, true), "query", method, args);
+  }
+
+  /** A callee's code and data go to clients only. */
+  #ask(callee, side, method, args) {
+    try {
+      return callee.run(side, method, args);
+    } catch (error) {
+      throw error instanceof ContractError ? error.withCode(error.kind) : error;
+    }
   }
 
   #below(program, readOnly) {
@@ -272,6 +374,12 @@ class Frame {
     const rules = { ...this.#rules, readOnly };
     return new Frame(this.#realm, program, this.#program, rules, running);
   }
+}
+
+function personOf(realm, caller) {
+  if (typeof caller === "string") return null;
+  const id = `key:${caller.toHex()}`;
+  return realm.people.get(caller.toHex()) ?? { id, name: id, roles: [] };
 }
 
 function checkKey(key) {

@@ -25,6 +25,7 @@ from althing._errors import Error, Kind
 from althing.extension._calls import Config, Limits
 from althing.extension._client import Client, optional
 from althing.extension._household import Firing, Reading
+from althing.extension._job import Job
 from althing.extension._life import Change, Event, Extension, Other, Progress, Published, Resync
 
 __all__ = [
@@ -35,6 +36,7 @@ __all__ = [
     "Event",
     "Extension",
     "Firing",
+    "Job",
     "Kind",
     "Limits",
     "Other",

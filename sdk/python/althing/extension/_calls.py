@@ -78,6 +78,8 @@ def call(host: Host, limits: Limits, operation: str, input: Any) -> Any:
             said = json.loads(str(refusal))["error"]
         error = Error(said["message"], _KINDS.get(said["kind"], Kind.INTERNAL))
         error.cause = said.get("cause")
+        refusal_of_contract = said.get("refusal", {})
+        error.code, error.data = refusal_of_contract.get("code"), refusal_of_contract.get("data")
         # After `unavailable`, an action may have taken effect. So only `exhausted` is repeated.
         if error.kind is not Kind.EXHAUSTED or said.get("retry_after_ms") is None:
             raise error

@@ -81,7 +81,8 @@ def exports(kind: type[Extension]) -> tuple[type, type, type]:
 
     class Events:
         def on_event(self, topic: str, payload: str) -> Any:
-            with _answering(Error):
+            # A job has its own attempts, and its error belongs on the job.
+            with _answering(Exception if topic == "job" else Error):
                 return events.Progress[deliver(instance, event_of(topic, payload)).name]
 
     enter(_Node())

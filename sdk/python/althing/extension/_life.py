@@ -10,6 +10,7 @@ from althing._hooks import finished
 from althing.extension._calls import known
 from althing.extension._client import Client
 from althing.extension._household import Firing, Reading
+from althing.extension._job import Job
 
 # An extension without `[http]` need not carry this module.
 if TYPE_CHECKING:
@@ -102,6 +103,13 @@ class Extension:
         """Handles a reading. Results and errors are treated as in ``on_event``."""
         return None
 
+    def on_job(self, job: Job) -> Any:
+        """Runs a job, and returns its result. Jobs get instances of their own.
+
+        An exception ends this attempt: the job is tried again after a pause, and other jobs go on.
+        """
+        raise NotImplementedError(f"job type {job.type}: the extension has no on_job")
+
     def on_request(self, request: "Request") -> "Response | None":
         """Answers an HTTP request, if the manifest has ``[http]``. ``None`` answers 404.
 
@@ -145,6 +153,10 @@ def deliver(extension: Extension, event: Event) -> Progress:
             return _run(extension.on_schedule, Firing(**known(Firing, fields)))
         case Other("reading", fields):
             return _run(extension.on_reading, Reading(**known(Reading, fields)))
+        case Other("job", fields):
+            result = finished(extension.on_job, extension.on_job(Job(**known(Job, fields))))
+            extension.client.call("job.answer", {"value": result})
+            return Progress.DONE
     return _run(extension.on_event, event)
 
 

@@ -437,6 +437,14 @@ class Queries:
         """Runs a query of a program, which changes nothing. Requires the grant {program}/{method}."""
         return self._call("query:program.query.v1", input)
 
+    def program_query_logs(self, input: types.QueryProgramQueryLogsV1Input) -> types.QueryProgramQueryLogsV1Output:
+        """Reads the last 100 lines that a program's queries logged on each other member. Requires the grant {program}/logs."""
+        return self._call("query:program.query_logs.v1", input)
+
+    def program_rows(self, input: types.QueryProgramRowsV1Input) -> types.QueryProgramRowsV1Output:
+        """Lists the rows of a contract's table by key, a page at a time; also needs sys/log_read. Requires the grant sys/program_keys at the path that the input gives (program)."""
+        return self._call("query:program.rows.v1", input)
+
     def program_show(self, input: types.QueryProgramShowV1Input) -> types.QueryProgramShowV1Output:
         """Shows a program: its images, its owner and, on request, the number of its keys. Requires the grant sys/programs."""
         return self._call("query:program.show.v1", input)
@@ -1127,6 +1135,10 @@ class Actions:
     def program_enable(self, input: types.ActionProgramEnableV1Input) -> types.ActionProgramEnableV1Output:
         """Lets a disabled program run again. Requires the grant sys/enable at the path that the input gives (program)."""
         return self._call("action:program.enable.v1", input)
+
+    def program_import(self, input: types.ActionProgramImportV1Input) -> types.ActionProgramImportV1Output:
+        """Adds up to 1,000 rows to a contract's table, all or none. The contract does not run. Requires the grant sys/activate at the path that the input gives (program)."""
+        return self._call("action:program.import.v1", input)
 
     def program_remove(self, input: types.ActionProgramRemoveV1Input) -> types.ActionProgramRemoveV1Output:
         """Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Requires the grant sys/remove at the path that the input gives (program)."""

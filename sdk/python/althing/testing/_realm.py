@@ -1,9 +1,11 @@
 """The realm, and the host of the calls in it."""
 
+import copy
 import hashlib
 import json
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
 from althing import _contract
@@ -14,6 +16,8 @@ from althing.testing._blake3 import blake3
 from althing.testing._capsules import Access, CallCapsules, Capsules
 from althing.testing._ed25519 import verify
 from althing.testing._imports import as_in_component
+from althing.testing._optional import CallLater, CallPeople, CallSteps, Item
+from althing.testing._tables import CallTables, Table
 
 _Output = TypeVar("_Output")
 
@@ -24,6 +28,7 @@ DELETE_KEYS_MAX = 10_000
 TOPIC_BYTES_MAX = 256
 EVENTS_MAX = 256
 CALL_DEPTH_MAX = 8
+HOPS_MAX = 1_024
 
 
 @dataclass
@@ -63,6 +68,24 @@ class Line(NamedTuple):
 class _Program:
     contract: type[Contract]
     db: dict[bytes, bytes] = field(default_factory=dict)
+    tables: dict[str, Table] = field(default_factory=dict)
+    later: dict[str, Item] = field(default_factory=dict)
+
+    def saved(self) -> Callable[[], None]:
+        """A function that makes everything as it is now, in place: a test may hold on to ``db``."""
+        tables = {name: copy.copy(table) for name, table in self.tables.items()}
+        parts: list[tuple[dict[Any, Any], dict[Any, Any]]] = [
+            (self.db, dict(self.db)),
+            (self.tables, tables),
+            (self.later, dict(self.later)),
+        ]
+
+        def undo() -> None:
+            for part, before in parts:
+                part.clear()
+                part.update(before)
+
+        return undo
 
 
 class Realm:
@@ -78,7 +101,9 @@ class Realm:
         self.logs: list[Line] = []
         self.capsules = Capsules()
         self._program = program
-        self._programs = {program: _Program(contract)}
+        self._programs: dict[str, _Program] = {}
+        self._people: dict[bytes, CallPeople] = {}
+        self.install(program, contract)
 
     @property
     def db(self) -> dict[bytes, bytes]:
@@ -91,8 +116,73 @@ class Realm:
 
     def install(self, program: str, contract: type[Contract]) -> None:
         """Puts another program into the realm, for the contract to call; again: another version."""
-        db = self._programs[program].db if program in self._programs else {}
-        self._programs[program] = _Program(contract, db)
+        installed = self._programs.setdefault(program, _Program(contract))
+        installed.contract = contract
+        for declared in _contract.declarations_of(contract):
+            installed.tables.setdefault(declared["name"], Table(declared)).declared = declared
+
+    def rows(self, table: str) -> list[dict[str, Any]]:
+        """The rows of one of the program's tables, by key."""
+        return self._programs[self._program].tables[table].rows()
+
+    def sign_in(self, id: str, name: str | None = None, roles: Iterable[str] = ()) -> None:
+        """Lets the person ``id`` make the next calls. Each id has its own key."""
+        self.context.author = blake3(id.encode())
+        self._people[self.context.author] = CallPeople((id, name or id), frozenset(roles))
+
+    @property
+    def jobs(self) -> dict[str, dict[str, Any]]:
+        """The program's open jobs, by name."""
+        return {name: item.job for name, item in self._later.items() if item.job is not None}
+
+    def end_job(self, name: str, value: Any = None, *, error: str | None = None) -> None:
+        """Ends a job with ``value``, or as a dead letter, and runs the call that waits for it."""
+        if name not in self.jobs:
+            raise KeyError(f"job {name}: is not open")
+        method, args, *_ = self._later[name]
+        args = {**args, "result": {"value": value, "error": error}}
+        self._later[name] = Item(method, args, at_us=self.context.timestamp_us)
+        self.advance(0)
+
+    def advance(self, seconds: float) -> None:
+        """Lets time pass, and runs each scheduled call at its moment.
+
+        If one fails, that is raised, and it stays due.
+        """
+        end_us = self.context.timestamp_us + round(seconds * 1e6)
+        hops = 0
+        while due := self._due(end_us):
+            at_us, name = min(due)
+            hops = 0 if at_us > self.context.timestamp_us else hops + 1
+            if hops > HOPS_MAX + len(self._later):
+                raise RuntimeError(f"later work {name}: is scheduled without end")
+            self.context.timestamp_us = max(at_us, self.context.timestamp_us)
+            self._run_item(name)
+        self.context.timestamp_us = end_us
+
+    @property
+    def _later(self) -> dict[str, Item]:
+        return self._programs[self._program].later
+
+    def _due(self, end_us: int) -> list[tuple[int, str]]:
+        times = ((item.at_us, name) for name, item in self._later.items())
+        return [(at_us, name) for at_us, name in times if at_us is not None and at_us <= end_us]
+
+    def _run_item(self, name: str) -> None:
+        item = self._later.pop(name)
+        self.context.index += 1
+        frame = _Frame(self, self._program, self._program, False, True, (), Access(True, None))
+        try:
+            frame.run(APPLY, item.method, encode(item.args, "args"))
+        except Error:
+            self._later[name] = item
+            raise
+
+    def _person(self, caller: bytes | str) -> CallPeople:
+        if isinstance(caller, str):
+            return CallPeople(None)
+        id = f"key:{caller.hex()}"
+        return self._people.get(caller, CallPeople((id, id)))
 
     def call(self, method: str, /, **args: Any) -> Any:
         """Runs an instruction, with JSON in and out; :class:`Error` when it fails.
@@ -124,7 +214,7 @@ class Realm:
         return self._frame(read_only=True).run(QUERY, method, args)
 
     def migrate(self, from_version: str) -> None:
-        """Tells the contract that it takes over, as when it is activated."""
+        """Tells the contract that it takes over, as when it is activated. Runs all steps."""
         self.context.index += 1
         self._frame(read_only=False, may_call=False).migrate(from_version)
 
@@ -157,6 +247,10 @@ class _Frame(Host):
         self._access = access
         self._emitted = 0
         self.capsules = CallCapsules(realm.capsules, program, read_only, access)
+        self.tables = CallTables(realm._programs[program].tables, self._check_writes)
+        self.later = CallLater(realm._programs[program].later, self._check_writes)
+        self.people = realm._person(caller)
+        self.steps = self._steps = CallSteps()
 
     def run(self, side: str, method: str, args: bytes) -> bytes:
         contract = self._realm._programs[self._program].contract
@@ -164,11 +258,12 @@ class _Frame(Host):
 
     def migrate(self, from_version: str) -> None:
         contract = self._realm._programs[self._program].contract
-        self._undone_if_refused(lambda: _contract.migrate(contract, from_version))
+        step = partial(_contract.migrate, contract, from_version)
+        self._undone_if_refused(lambda: self._steps.run_all(step))
 
     def _undone_if_refused(self, run: Callable[[], _Output]) -> _Output:
         programs = self._realm._programs
-        before = {id: dict(program.db) for id, program in programs.items()}
+        undos = [program.saved() for program in programs.values()]
         emitted = len(self._realm.events)
         holds = self._realm.capsules._holds.copy()
         outer = enter(self)
@@ -176,15 +271,24 @@ class _Frame(Host):
             with as_in_component(programs[self._program].contract):
                 return run()
         except Refused as refused:
-            for id, db in before.items():
-                # In place: a test may hold on to it.
-                programs[id].db.clear()
-                programs[id].db.update(db)
+            for undo in undos:
+                undo()
             del self._realm.events[emitted:]
             self._realm.capsules._holds = holds
-            raise Error(str(refused)) from refused.__cause__
+            raise self._error_of(refused) from refused.__cause__
         finally:
             enter(outer)
+
+    def _error_of(self, refused: Refused) -> Error:
+        """Only a client gets the code and data of a refusal. A crash has none."""
+        error, cause = Error(str(refused), code=Kind.GUEST_FAILED.value), refused.__cause__
+        if self._above:
+            return error
+        if isinstance(cause, Error):
+            error.code, error.data = cause.code, cause.data
+        else:
+            error.code = None
+        return error
 
     @property
     def _db(self) -> dict[bytes, bytes]:

@@ -160,6 +160,9 @@ pub trait Guest {
     ///
     /// An error undoes all that the call wrote and emitted; its text becomes the outcome. So do a
     /// trap and running out of fuel, which also cost the whole fuel limit of the call.
+    ///
+    /// A refusal ends its text with a zero byte, a code of `a-z 0-9 - _`, another zero byte, and up to
+    /// 4 KiB of JSON. From semantics 4 on, the client gets those two apart from the text.
     #[allow(async_fn_in_trait)]
     fn apply(
         method: _rt::String,

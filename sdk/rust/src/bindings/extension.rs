@@ -400,7 +400,11 @@ pub mod exports {
                     /// Topic `resync`: `{"reason"}`. The extension should list its entries. The reason is `start` after an install,
                     /// a reload or an enable, `model` after a model was installed, and `gap` if the log no longer has some events.
                     ///
-                    /// After an error, the host brings the event again after a growing pause, and later events wait. If three
+                    /// Topic `job`: `{"id", "type", "arguments", "attempt", "key"}`, for a type in the manifest's `jobs`. It goes to an
+                    /// instance of its own, beside the events. `key` is the same in each attempt. The job's result is the payload of
+                    /// `call("job.answer", none, JSON)`, or null. An error ends only this attempt.
+                    ///
+                    /// After another error, the host brings the event again after a growing pause, and later events wait. If three
                     /// instances trap or pass a limit at one event, the host skips the event, unless it is a `resync`.
                     #[allow(async_fn_in_trait)]
                     fn on_event(

@@ -181,6 +181,9 @@ pub trait Guest {
     ///
     /// An error undoes all that the call wrote and emitted; its text becomes the outcome. So do a
     /// trap and running out of fuel, which also cost the whole fuel limit of the call.
+    ///
+    /// A refusal ends its text with a zero byte, a code of `a-z 0-9 - _`, another zero byte, and up to
+    /// 4 KiB of JSON. From semantics 4 on, the client gets those two apart from the text.
     #[allow(async_fn_in_trait)]
     fn apply(
         method: _rt::String,
@@ -302,7 +305,7 @@ pub mod exports {
                     /// no earlier version can return after it. Before semantics 3 it runs whenever the component changes.
                     ///
                     /// It brings what the program has in `db` into the form that this image expects, within the fuel of
-                    /// one call; what does not fit into one call is better migrated key by key when it is read. It may
+                    /// one call, or in several with `steps`. It may
                     /// query other programs, not call them. An error or a trap undoes everything: the image that was
                     /// active stays so.
                     #[allow(async_fn_in_trait)]

@@ -133,12 +133,21 @@ fn read_refusal(json: &str) -> (Error, Option<u64>) {
         message: String,
         retry_after_ms: Option<u64>,
         cause: Option<String>,
+        refusal: Option<OfContract>,
+    }
+    #[derive(Deserialize)]
+    struct OfContract {
+        code: String,
+        data: serde_json::Value,
     }
     let Ok(Refusal { error }) = serde_json::from_str(json) else {
         return (Error::of(Kind::Internal, json), None);
     };
     let known = KINDS.into_iter().find(|(name, _)| *name == error.kind);
-    let refusal = Error::of(known.map_or(Kind::Internal, |(_, kind)| kind), error.message);
+    let mut refusal = Error::of(known.map_or(Kind::Internal, |(_, kind)| kind), error.message);
+    if let Some(OfContract { code, data }) = error.refusal {
+        refusal = refusal.with_code(&code, data);
+    }
     match error.cause {
         Some(cause) => (refusal.because(cause), error.retry_after_ms),
         None => (refusal, error.retry_after_ms),

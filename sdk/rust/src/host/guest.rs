@@ -1,6 +1,9 @@
 //! Host interface for WebAssembly builds.
 
 pub(crate) mod capsules;
+mod optional;
+
+pub(crate) use optional::{later, people, steps, tables};
 
 use super::Page;
 use crate::{

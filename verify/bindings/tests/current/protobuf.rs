@@ -3,14 +3,14 @@
 use crate::{assert_current, checkout};
 use std::fs;
 
-/// Attributes for `Manifest`, which operations, the log's JSON and the CLI use directly. Its comments become schema
+/// Attributes for the messages that operations, the log's JSON and the CLI use directly. Their comments become schema
 /// descriptions.
 const AS_JSON: &str = "#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
                        #[serde(deny_unknown_fields, default)]";
 /// Argument and output messages that are serialised directly in the log's JSON, with their protobuf field names.
 const SHOWN_AS_THEY_ARE: &str = "ActorName ActorRemoved ActorRetry ActorSent ActorSpawn ActorTimerName
     Deleted GrantId JobId JobScheduleName LeaseAcquire LeaseHeld MemberId ProgramName Removed Revision
-    Semantics SessionClose SessionOpen SessionOpened";
+    Semantics SessionClose SessionOpen SessionOpened TableImported";
 
 #[test]
 fn generated_messages_are_up_to_date() {
@@ -23,11 +23,10 @@ fn generated_messages_are_up_to_date() {
     for name in SHOWN_AS_THEY_ARE.split_whitespace() {
         config.message_attribute(format!(".althing.v1.{name}"), "#[derive(serde::Serialize)]");
     }
-    config
-        .message_attribute(".althing.v1.Manifest", AS_JSON)
-        .out_dir(out.path())
-        .compile_fds(protox::compile(files, [protos]).unwrap())
-        .unwrap();
+    for name in ["Manifest", "Table", "TableColumn", "TableIndex"] {
+        config.message_attribute(format!(".althing.v1.{name}"), AS_JSON);
+    }
+    config.out_dir(out.path()).compile_fds(protox::compile(files, [protos]).unwrap()).unwrap();
     let generated = fs::read_to_string(out.path().join("althing.v1.rs")).unwrap();
     assert_current("crates/protocol/src/generated/althing.v1.rs", &generated);
 }

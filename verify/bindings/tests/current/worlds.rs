@@ -52,18 +52,22 @@ pub(crate) const ALL: [Bindings; 13] = [
         ],
     },
     Bindings {
-        file: "sdk/rust/src/bindings/capsules.rs",
+        file: "sdk/rust/src/bindings/optional.rs",
         folder: Some("contract"),
         inline: Some(
             "
             package althing:sdk;
 
-            world capsules {
+            world optional {
                 import althing:contract/capsules@0.1.0;
+                import althing:contract/later@0.1.0;
+                import althing:contract/people@0.1.0;
+                import althing:contract/steps@0.1.0;
+                import althing:contract/tables@0.1.0;
             }
         ",
         ),
-        world: "althing:sdk/capsules",
+        world: "althing:sdk/optional",
         exporter: Exporter::Own,
         with: &[CONTRACT_TYPES],
     },

@@ -47,6 +47,15 @@ async fn upgrade_needs_consent_for_new_requests_or_a_new_publisher() {
 }
 
 #[tokio::test]
+async fn upgrade_revokes_the_grants_that_it_no_longer_requests() {
+    let machine = alone(&[]).await;
+    let notes = machine.http().probe("notes").install(json!({"grants": may_write("/a")}));
+    let shown = notes.install(json!({"grants": may_write("/b")})).shown();
+    let grants = shown["grants"].to_string();
+    assert!(grants.contains("/b") && !grants.contains("/a"), "{grants}");
+}
+
+#[tokio::test]
 async fn old_instance_stops_only_after_the_new_one_has_started() {
     let mut machine = alone(&[]).await;
     let speaking = |number: u8| json!({"settings": {"init": [{"log": [format!("init {number}"), 1]}], "cleanup": [{"log": [format!("cleanup {number}"), 1]}, "trap"]}});

@@ -34,7 +34,7 @@ fn languages_guide_has_a_column_for_each_template() {
     // `web` holds variants of the extension templates.
     let kinds = names("").into_iter().filter(|name| name != "web");
     let templates: BTreeSet<_> = kinds.flat_map(languages).collect();
-    let columns = page::columns().into_iter().filter(|column| !column.switches_wasi_on);
+    let columns = page::columns().into_iter().filter(|column| !column.switches_wasi_off);
     let columns = columns.map(|it| format!("{}/{}", it.kind.name(), it.language.name()));
     assert_eq!(columns.collect::<BTreeSet<_>>(), templates);
 }

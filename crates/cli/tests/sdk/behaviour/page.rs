@@ -90,8 +90,8 @@ impl fmt::Display for Word {
 pub(super) struct Column {
     pub(super) language: Language,
     pub(super) kind: Kind,
-    /// Whether the template is changed to `wasi = true`.
-    pub(super) switches_wasi_on: bool,
+    /// Whether the template is changed to `wasi = false`.
+    pub(super) switches_wasi_off: bool,
     /// One verdict per row, in `ROWS` order.
     pub(super) cells: Vec<Word>,
 }
@@ -99,7 +99,7 @@ pub(super) struct Column {
 /// The output is also used as the project name.
 impl fmt::Display for Column {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let variant = if self.switches_wasi_on { "-wasi" } else { "" };
+        let variant = if self.switches_wasi_off { "-bare" } else { "" };
         write!(f, "{}-{}{variant}", self.language.name(), self.kind.name())
     }
 }
@@ -117,9 +117,9 @@ fn columns_of(table: &[&str]) -> Vec<Column> {
     let rows: Vec<_> = table[2..].iter().map(|line| cells(line)).collect();
     let names: Vec<_> = rows.iter().map(|row| row[0]).collect();
     assert!(rows.iter().all(|row| row.len() == heads.len()), "{PAGE}: {heads:?}: a cell is astray");
-    let (language, switches_wasi_on) = match heads[0] {
+    let (language, switches_wasi_off) = match heads[0] {
         "Rust" => (Language::Rust, false),
-        "Rust with `wasi = true`" => (Language::Rust, true),
+        "Rust with `wasi = false`" => (Language::Rust, true),
         "Python" => (Language::Python, false),
         "JavaScript" => (Language::JavaScript, false),
         LEGEND => {
@@ -132,7 +132,7 @@ fn columns_of(table: &[&str]) -> Vec<Column> {
     let column = |at: usize| Column {
         language,
         kind: value_of(&KINDS, heads[at]),
-        switches_wasi_on,
+        switches_wasi_off,
         cells: rows.iter().map(|row| value_of(&WORDS, row[at])).collect(),
     };
     (1..heads.len()).map(column).collect()

@@ -44,8 +44,8 @@ impl<'a> Project<'a> {
         self.write("src/probes.rs", &self.program("probes"));
         self.write("src/lib.rs", &self.program(self.column.kind.name()));
         self.edit("Cargo.toml", DEPENDENCIES, &format!("{DEPENDENCIES}heck = \"=0.5.0\"\n"));
-        if self.column.switches_wasi_on {
-            self.edit("Cargo.toml", "wasi = false", "wasi = true");
+        if self.column.switches_wasi_off {
+            self.edit("Cargo.toml", "wasi = true", "wasi = false");
         }
         if self.has_wasi() {
             self.add_uuid();

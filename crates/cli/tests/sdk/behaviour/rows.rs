@@ -65,7 +65,7 @@ impl Evidence {
         let language = project.column.language;
         let kind = project.column.kind;
         let test = || project.house.run(&format!("test {} --unit", project.name));
-        let unit_tests = (kind == Kind::Contract && !project.column.switches_wasi_on).then(test);
+        let unit_tests = (kind == Kind::Contract && !project.column.switches_wasi_off).then(test);
         let build = project.build();
         assert_eq!(build.code, 0, "{}: {}", project.name, build.err);
 

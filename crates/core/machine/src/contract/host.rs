@@ -4,7 +4,7 @@
 
 use super::{Contracts, Run, Work, streams::Handles};
 use crate::{Context, LogLine, capsules::CallCapsules};
-use althing_protocol::{Result, limits};
+use althing_protocol::{Error, Result, limits};
 use althing_sandbox::{
     self as sandbox, CallContext, Callee, Deadline, Deleted, Export, HostError, HostResult, Level,
     Observed, Order, Page, Pair, Range,
@@ -24,6 +24,10 @@ pub(super) struct ContractHost {
     pub(super) deadline: Option<Deadline>,
     pub(super) brought: Option<Arc<CallCapsules>>,
     pub(super) handles: Handles,
+    pub(super) hops: u32,
+    /// Where this step of a migration begins, and where the next one shall.
+    cursor: Option<String>,
+    pub(super) next_cursor: Option<String>,
 }
 
 impl ContractHost {
@@ -41,9 +45,21 @@ impl ContractHost {
             seed: context.seed,
             program: run.program.to_owned(),
         };
-        let Run { export, waiting, deadline, brought, .. } = run;
-        let handles = Handles::default();
-        Self { contracts, work, context, call, export, waiting, deadline, brought, handles }
+        let Run { export, waiting, deadline, brought, hops, cursor, .. } = run;
+        Self {
+            contracts,
+            work,
+            context,
+            call,
+            export,
+            waiting,
+            deadline,
+            brought,
+            hops,
+            handles: Handles::default(),
+            cursor: cursor.map(str::to_owned),
+            next_cursor: None,
+        }
     }
 
     fn key(&self, key: &[u8]) -> Key {
@@ -120,6 +136,43 @@ impl sandbox::Host for ContractHost {
 
     fn streams(&mut self) -> HostResult<&mut dyn sandbox::Streams> {
         Ok(self)
+    }
+
+    fn tables(&mut self) -> HostResult<&mut dyn sandbox::Tables> {
+        Ok(self)
+    }
+
+    fn later(&mut self) -> HostResult<&mut dyn sandbox::Later> {
+        Ok(self)
+    }
+
+    fn person(&mut self) -> HostResult<Option<sandbox::Person>> {
+        Ok(self.calling_person()?)
+    }
+
+    fn has_role(&mut self, role: &str) -> HostResult<bool> {
+        Ok(self.caller_has_role(role)?)
+    }
+
+    fn cursor(&self) -> Option<&str> {
+        self.cursor.as_deref()
+    }
+
+    fn continue_at(&mut self, cursor: String) -> HostResult<()> {
+        if self.export != Export::Migrate {
+            return Err(Error::denied("steps.continue-at: only `migrate` goes on in steps").into());
+        }
+        if cursor.is_empty() || self.cursor.as_ref() == Some(&cursor) {
+            let text =
+                "cursor: is empty, or that of this step; give the place that this step has reached";
+            return Err(Error::invalid(text).into());
+        }
+        self.next_cursor = Some(cursor);
+        Ok(())
+    }
+
+    fn semantics(&self) -> u32 {
+        self.context.semantics
     }
 
     fn context(&self) -> &CallContext {

@@ -3,8 +3,11 @@
 
 mod capsules;
 mod host;
+mod later;
 mod nested;
+mod people;
 mod streams;
+mod tables;
 
 use crate::{
     Contents, Context, Fault, Halt, Images,
@@ -15,7 +18,7 @@ use crate::{
     grants::GrantCache,
     native, natives, programs,
 };
-use althing_protocol::{Error, Hash, Result, limits, v1};
+use althing_protocol::{Error, Hash, Result, limits, tables::DECLARATIONS, v1};
 use althing_sandbox::{self as sandbox, Call, Caller, Deadline, Export, Finished};
 use althing_state::{Scope, View};
 use host::ContractHost;
@@ -67,6 +70,10 @@ struct Run<'a> {
     /// Set only for a query outside an entry.
     deadline: Option<Deadline>,
     brought: Option<Arc<CallCapsules>>,
+    /// The hops of later work that the call schedules without a pause.
+    hops: u32,
+    /// Where a step of a migration begins.
+    cursor: Option<&'a str>,
 }
 
 impl<'a> Run<'a> {
@@ -91,6 +98,8 @@ impl<'a> Run<'a> {
             fuel_max: u64::MAX,
             deadline: None,
             brought: None,
+            hops: 0,
+            cursor: None,
         }
     }
 }
@@ -165,27 +174,59 @@ impl Contracts {
         let compiled = run.compiled;
         let host = ContractHost::new(Arc::clone(self), work, context, run);
         let (host, finished) = compiled.call(host, call);
-        let finished = finished?;
+        let mut finished = finished?;
+        // The export `migrate` returns nothing, so its output is free to carry the cursor.
+        if let (Ok(output), Some(cursor)) = (&mut finished.output, host.next_cursor) {
+            *output = cursor.into_bytes();
+        }
         let mut work = host.work;
         work.logs.dropped = work.logs.dropped.saturating_add(finished.logs_dropped);
         Ok((work, finished))
     }
 }
 
-/// Runs the migration of `image`, which must have one. `from_version` is the manifest version of the replaced image.
+/// Runs a step of the migration of `image`, which must have one. `from_version` is the manifest version of the replaced
+/// image. Returns the cursor of the next step. The first step has an empty one, and so has the end.
 ///
 /// # Errors
-/// The guest's error. The caller must then undo the whole instruction.
+/// The guest's error. The caller must then undo the step.
 pub(crate) fn migrate(
     call: &mut native::Call<'_>,
     program: &str,
     image: &v1::ImageInfo,
     from_version: &str,
-) -> Result<(), Fault> {
-    let contracts = call.guests.contracts;
-    let compiled = contracts.compiled(image)?;
+    cursor: &str,
+) -> Result<String, Fault> {
+    let compiled = call.guests.contracts.compiled(image)?;
     let run = Run::new(program, from_version, &[], call.context, image, &compiled);
-    run_within(call, Run { export: Export::Migrate, ..run }).map(drop)
+    let cursor = Some(cursor).filter(|cursor| !cursor.is_empty());
+    let next = run_within(call, Run { export: Export::Migrate, cursor, ..run })?;
+    Ok(String::from_utf8_lossy(&next).into_owned())
+}
+
+/// Asks `image` for the JSON that declares its tables.
+pub(crate) fn declarations(
+    call: &mut native::Call<'_>,
+    program: &str,
+    image: &v1::ImageInfo,
+) -> Result<Vec<u8>, Fault> {
+    let compiled = call.guests.contracts.compiled(image)?;
+    let run = Run::new(program, DECLARATIONS, &[], call.context, image, &compiled);
+    run_within(call, Run { export: Export::Query, ..run })
+}
+
+/// Runs a call that `program` has scheduled. Only here is a program its own caller.
+pub(crate) fn call_later(
+    call: &mut native::Call<'_>,
+    program: &str,
+    item: &v1::Later,
+) -> Result<(), Fault> {
+    let image = programs::contract(&*call.scope, program)??;
+    let compiled = call.guests.contracts.compiled(&image)?;
+    let run =
+        Run::new(program, &item.method, item.args.as_bytes(), call.context, &image, &compiled);
+    let caller = Caller::Program(program.to_owned());
+    run_within(call, Run { caller, hops: item.hops + 1, ..run }).map(drop)
 }
 
 /// Runs `instruction` for a native program, as if the author had sent it. Does not check grants.

@@ -42,6 +42,7 @@ impl ContractHost {
             fuel_max,
             deadline: self.deadline,
             brought: self.brought.clone(),
+            hops: self.hops,
             ..Run::new(callee.program, callee.method, callee.args, &self.context, &image, &compiled)
         };
         let context = Context { seed: self.nested_seed(), ..self.context.clone() };

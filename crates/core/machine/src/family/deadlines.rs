@@ -56,12 +56,18 @@ impl Deadlines {
         if rows::number(&floor, 0)? > editor.now_us {
             return Ok(None);
         }
-        let Some(mut first) = rows::first(editor.scope, self.space, b"", Bound::Included(&floor))?
-        else {
-            editor.delete(self.meta, FLOOR)?;
-            return Ok(None);
-        };
-        editor.put(self.meta, FLOOR, &first)?;
+        let Some(mut first) = self.raise_floor(editor)? else { return Ok(None) };
         Ok((rows::number(&first, 0)? <= editor.now_us).then(|| first.split_off(size_of::<u64>())))
+    }
+
+    /// Raises the stored lower bound to the earliest deadline, and returns the key of that.
+    pub(crate) fn raise_floor(&self, editor: &mut Editor<'_>) -> Result<Option<Vec<u8>>, Fault> {
+        let Some(floor) = editor.get::<Vec<u8>>(self.meta, FLOOR)? else { return Ok(None) };
+        let first = rows::first(editor.scope, self.space, b"", Bound::Included(&floor))?;
+        match &first {
+            Some(first) => editor.put(self.meta, FLOOR, first)?,
+            None => editor.delete(self.meta, FLOOR)?,
+        }
+        Ok(first)
     }
 }

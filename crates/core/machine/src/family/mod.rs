@@ -1,11 +1,13 @@
-//! Code shared by `jobs` and `leases`: row access, deadlines and state editing.
+//! Code shared by the families and by later work: row access, deadlines and state editing.
 
 mod deadlines;
 pub(crate) mod rows;
 
 pub(crate) use deadlines::Deadlines;
 
-use crate::{Budget, Call, Fault, GrantTable, Halt, Tick, context::Events, grants::GrantCache};
+use crate::{
+    Budget, Call, Context, Fault, GrantTable, Halt, Tick, context::Events, grants::GrantCache,
+};
 use althing_protocol::{Error, Result, SYS, limits};
 use althing_state::{Key, Scope};
 use prost::Message;
@@ -23,14 +25,13 @@ pub(crate) struct Editor<'a> {
 
 impl Call<'_> {
     pub(crate) fn editor(&mut self) -> Editor<'_> {
-        Editor {
-            scope: self.scope,
-            index: self.context.index,
-            now_us: self.context.timestamp_us,
-            seed: self.context.seed,
-            events: self.events,
-            grants: &self.guests.contracts.grants,
-        }
+        let Context { index, timestamp_us, seed, .. } = *self.context;
+        Editor::new(
+            self.scope,
+            (index, timestamp_us, seed),
+            self.events,
+            &self.guests.contracts.grants,
+        )
     }
 }
 
@@ -59,7 +60,30 @@ impl Tick<'_> {
     }
 }
 
-impl Editor<'_> {
+/// Undoes the writes of `change` if it fails.
+pub(crate) fn atomically<T>(
+    scope: &mut Scope,
+    change: impl FnOnce(&mut Scope) -> Result<T, Fault>,
+) -> Result<T, Fault> {
+    let savepoint = scope.savepoint();
+    let changed = change(scope);
+    match changed {
+        Ok(_) => scope.release(savepoint),
+        Err(_) => scope.rollback(savepoint),
+    }
+    changed
+}
+
+impl<'a> Editor<'a> {
+    pub(crate) fn new(
+        scope: &'a mut Scope,
+        (index, now_us, seed): (u64, u64, [u8; 32]),
+        events: &'a mut Events,
+        grants: &'a GrantCache,
+    ) -> Self {
+        Self { scope, index, now_us, seed, events, grants }
+    }
+
     pub(crate) fn get<M: Message + Default>(
         &self,
         space: &str,

@@ -1,4 +1,4 @@
-//! The names and lifetimes of tokens. They are only queried outside apply, so they never affect outcomes.
+//! The names and lifetimes of tokens. Only a name affects outcomes: contracts get it as a person's id.
 
 use super::GrantTable;
 use althing_protocol::{PublicKey, TOKEN_ROLE, TokenRole};

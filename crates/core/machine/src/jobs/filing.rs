@@ -9,7 +9,7 @@ use super::{
         spec_of,
     },
 };
-use crate::{Fault, family::Editor};
+use crate::{Fault, family::Editor, later};
 use althing_protocol::v1::{self, JobState};
 use serde_json::json;
 
@@ -74,6 +74,9 @@ pub(super) fn into(
     }
     lanes::into(editor, job)?;
     save(editor, job)?;
+    if !state.is_open() && !job.program.is_empty() {
+        later::job_ended(editor, job)?;
+    }
     let data = json!({ "attempt": job.attempt, "id": job.id, "type": spec_of(job)?.job_type });
     editor.emit(&format!("jobs.{}", state.word()), data.to_string().as_bytes())?;
     Ok(v1::JobStatus { id: job.id, state: job.state, existed: false })

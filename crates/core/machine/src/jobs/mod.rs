@@ -27,6 +27,7 @@ mod time;
 mod workers;
 
 pub use choose::{Brake, Brakes, Misfit, PASSED_JOBS_MAX};
+pub(crate) use requests::{cancel_for_program, request_for_program};
 pub use tables::{JobPage, JobTables, Listed};
 
 use crate::{Call, Due, Fault, Halt, Handling, Native, Tick};

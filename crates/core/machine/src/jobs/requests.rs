@@ -1,7 +1,7 @@
 //! Requesting, cancelling and retrying jobs.
 
 use super::{
-    filing, lanes,
+    check, filing, lanes,
     tables::{BY_KEY, spec_of},
 };
 use crate::{Fault, family::Editor};
@@ -25,6 +25,24 @@ pub(super) fn request(
         return repeated(&editor.tables().find(id)?, &job);
     }
     add(editor, job)
+}
+
+/// Enqueues `request` as `job`, which names a contract. Returns its id.
+pub(crate) fn request_for_program(
+    editor: &mut Editor<'_>,
+    job: v1::Job,
+    request: v1::JobRequest,
+) -> Result<u64, Fault> {
+    check::request(&request)?;
+    let start_us = time_of(request.start, editor.now_us);
+    Ok(add(editor, v1::Job { spec: request.spec, start_us, ..job })?.id)
+}
+
+/// Cancels an open job that its contract no longer waits for.
+pub(crate) fn cancel_for_program(editor: &mut Editor<'_>, id: u64) -> Result<(), Fault> {
+    let mut job = editor.tables().find(id)?;
+    filing::out(editor, &job)?;
+    filing::into(editor, &mut job, JobState::Cancelled).map(drop)
 }
 
 /// Enqueues a new job. Writes nothing if the queue is full.
@@ -107,6 +125,14 @@ pub(super) fn retry(
     check_grants(editor, author, &spec_of(&job)?.needs())?;
     if !matches!(job.state(), JobState::Delayed | JobState::Dead | JobState::Cancelled) {
         return Err(wrong_state(&job, "a retry is for dead, cancelled and delayed jobs"));
+    }
+    // The contract has acted on the failure, and would never learn of a success.
+    if !job.program.is_empty() && !job.state().is_open() {
+        let remedy = format!(
+            "program {} has been told, so only that can ask for the work again",
+            job.program
+        );
+        return Err(wrong_state(&job, &remedy));
     }
     filing::out(editor, &job)?;
     job.start_us = 0;

@@ -7,9 +7,9 @@ use crate::{
     Fault,
     capsules::holds,
     grants::{Read, check_role, decode_stored, touch},
-    keyspace,
+    keyspace, later,
     native::Call,
-    programs, versions,
+    programs, tables, versions,
 };
 use althing_protocol::{Error, ProgramId, PublicKey, Result, limits, v1};
 use althing_state::Key;
@@ -81,11 +81,12 @@ pub(super) fn enable(call: &mut Call<'_>, program: &str) -> Result<v1::ProgramIn
     }
     save(call, &info)?;
     call.actors().resume(program)?;
+    later::rearm(&mut call.editor(), program)?;
     call.emit("program.enabled", program.as_bytes())?;
     Ok(info)
 }
 
-/// Deletes a bounded batch of a disabled program's keys and holds. After the first batch it cannot be re-enabled, so it
+/// Deletes a bounded batch of a disabled program's keys, rows, holds and later work. After the first batch it cannot be re-enabled, so it
 /// never runs on partial state.
 pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, Fault> {
     let mut info =
@@ -96,16 +97,23 @@ pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, 
         ))
         .into());
     };
-    call.actors().forget_program(program)?;
-    let pairs = limits::REMOVE_KEYS_MAX;
-    let bytes = limits::REMOVE_BYTES_MAX;
-    let page = call.scope.scan(program, Bound::Unbounded, b"", pairs, bytes)?;
-    for (key, _) in &page.pairs {
-        call.scope.delete(Key::new(program, key))?;
+    if let Some(upgrade) = &info.upgrade {
+        return Err(programs::upgrading(program, upgrade).into());
     }
-    let more = holds::release_some(call.scope, program)? || page.more;
-    let mut removed = v1::Removed { keys: page.pairs.len() as u64, more, grants: 0 };
-    if more {
+    call.actors().forget_program(program)?;
+    let mut removed = v1::Removed::default();
+    for space in [program, &tables::keyspace(program)] {
+        let (pairs, bytes) = (limits::REMOVE_KEYS_MAX, limits::REMOVE_BYTES_MAX);
+        let page = call.scope.scan(space, Bound::Unbounded, b"", pairs, bytes)?;
+        for (key, _) in &page.pairs {
+            call.scope.delete(Key::new(space, key))?;
+        }
+        removed.keys += page.pairs.len() as u64;
+        removed.more |= page.more;
+    }
+    removed.more |= holds::release_some(call.scope, program)?;
+    removed.more |= later::drop_some(&mut call.editor(), program)?;
+    if removed.more {
         disabled.removing = true;
         save(call, &info)?;
     } else {

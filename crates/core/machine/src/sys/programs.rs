@@ -9,7 +9,7 @@ use crate::{
     grants::Read,
     keyspace,
     native::Call,
-    programs,
+    programs, upgrade,
     versions::{self, Change, History, version_of},
 };
 use althing_protocol::{ACTOR, Error, Hash, ImageClaim, ProgramId, Result, SYS, limits, v1};
@@ -20,7 +20,7 @@ use std::sync::Arc;
 use v1::image_info::Kind;
 
 /// The last semantics version that added worlds or imports.
-const WORLDS_SINCE: u32 = 2;
+const WORLDS_SINCE: u32 = 4;
 
 /// Validates a stage request. Any signature must be valid, even if the program does not require one.
 pub(super) fn check(stage: &v1::Stage) -> Result<()> {
@@ -137,9 +137,13 @@ pub(super) fn activate(call: &mut Call<'_>, args: &v1::Activate) -> Result<v1::P
 }
 
 /// Activates the previous image, or the named earlier one. Skips the check of publishers, because the image has run
-/// before and a rollback is urgent.
+/// before and a rollback is urgent. During a contract's upgrade, it undoes that instead.
 pub(super) fn rollback(call: &mut Call<'_>, args: &v1::Rollback) -> Result<v1::ProgramInfo, Fault> {
     let info = existing(call, &args.program)?;
+    if args.image.is_none() && info.upgrade.as_ref().is_some_and(|upgrade| !upgrade.is_active) {
+        let reason = Error::conflict(format!("it was rolled back in entry {}", call.context.index));
+        return upgrade::fail(&mut call.editor(), &args.program, &reason);
+    }
     let image = programs::rollback_target(&info, args).cloned();
     let image = image.ok_or_else(|| not_kept(&info, args.image.as_deref()))?;
     switch(call, info, image, "program.rolled_back")
@@ -173,6 +177,9 @@ fn switch(
     topic: &str,
 ) -> Result<v1::ProgramInfo, Fault> {
     check_kind(&info, image.kind())?;
+    if let Some(upgrade) = &info.upgrade {
+        return Err(programs::upgrading(&info.program, upgrade).into());
+    }
     let mut history = None;
     if call.context.semantics >= versions::SINCE {
         let history = history.insert(History::of(call.scope, &info)?);
@@ -192,6 +199,14 @@ fn switch(
         call.emit("program.upgrading", info.program.as_bytes())?;
         return Ok(info);
     }
+    if call.context.semantics >= upgrade::SINCE
+        && image.kind() == Kind::Contract
+        && call.guests.contracts.compiled(&image)?.semantics_min() >= upgrade::SINCE
+    {
+        let (image, index, topic) = (Some(image), call.context.index, topic.to_owned());
+        let upgrade = v1::ContractUpgrade { image, index, topic, migrates, ..Default::default() };
+        return upgrade::begin(call, info, upgrade);
+    }
     let before =
         programs::activate(call.scope, &mut info, image.clone(), call.context.index, migrates)?;
     call.emit(topic, info.program.as_bytes())?;
@@ -199,7 +214,7 @@ fn switch(
         && image.kind() == Kind::Contract
         && let Some(before) = before
     {
-        contract::migrate(call, &info.program, &image, version_of(&before))?;
+        contract::migrate(call, &info.program, &image, version_of(&before), "")?;
     }
     Ok(info)
 }

@@ -6,7 +6,7 @@
 use super::{
     Change, DataVersion, History, Retention, SINCE, outdated_image, outdated_step, version_of,
 };
-use crate::{Fault, Halt, Prerequisite, actor::records, grants::Read, programs};
+use crate::{Fault, Halt, Prerequisite, actor::records, grants::Read, programs, tables};
 use althing_protocol::{ACTOR, Batch, Error, Hash, Result, SYS, decode, v1};
 use althing_state::View;
 use std::collections::BTreeMap;
@@ -187,7 +187,9 @@ impl Guard<'_> {
 
     fn has_data(&self, program: &str) -> Result<bool, Halt> {
         let has_actors = records::program(self.view, program)?.actors > 0;
-        Ok(has_actors || !self.view.pairs(program, b"", 1)?.is_empty())
+        Ok(has_actors
+            || tables::has_rows(self.view, program)?
+            || !self.view.pairs(program, b"", 1)?.is_empty())
     }
 
     fn refuse_if_all_migrate(&mut self, images: &[&[u8]], refusal: Error) -> Result<()> {

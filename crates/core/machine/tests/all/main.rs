@@ -17,6 +17,7 @@ mod contracts;
 mod explain;
 mod families;
 mod grants;
+mod idempotency;
 mod jobs;
 mod kv;
 mod members;

@@ -190,6 +190,13 @@ impl<'a> Entered<'a> {
         }
     }
 
+    /// Like [`text_at_most`](Self::text_at_most), for JSON that the host will parse.
+    pub(super) fn json(&mut self, what: &'static str, text: &WasmStr, max: usize) -> Tried<String> {
+        let json = self.text_at_most(what, text, max)?;
+        self.charge_bytes(json.len(), fuel::JSON_PER_BYTE)?;
+        Ok(json)
+    }
+
     /// Adds an argument to the trace.
     pub(crate) fn tell(&mut self, what: &'static str, value: impl fmt::Display) {
         if let Some(observed) = &mut self.observed {

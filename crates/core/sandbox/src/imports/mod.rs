@@ -12,12 +12,17 @@ mod db;
 mod entered;
 mod error;
 mod events;
+mod later;
 mod log;
+mod people;
 mod programs;
+mod steps;
+mod tables;
 
 pub(crate) use actor::has_send;
 pub(crate) use entered::{Entered, offer_plain};
 pub(crate) use error::shorten;
+pub(crate) use tables::NAME as TABLES;
 
 use crate::state::State;
 use wasmtime::{
@@ -43,6 +48,14 @@ pub(crate) const ACTOR: &[Interface] =
 /// The interfaces that a contract may import from semantics 2 on.
 pub(crate) const CONTRACT_SINCE_2: &[Interface] = &[(capsules::NAME, capsules::FUNCTIONS)];
 
+/// The interfaces that a contract may import from semantics 4 on.
+pub(crate) const CONTRACT_SINCE_4: &[Interface] = &[
+    (tables::NAME, tables::FUNCTIONS),
+    (later::NAME, later::FUNCTIONS),
+    (people::NAME, people::FUNCTIONS),
+    (steps::NAME, steps::FUNCTIONS),
+];
+
 /// The interfaces that a contract may import under every semantics version.
 pub(crate) const CONTRACT: &[Interface] = &[
     ("althing:contract/types@0.1.0", &[]),
@@ -64,6 +77,10 @@ pub(crate) fn define(linker: &mut Linker<State>) -> Result<()> {
     crypto::define(&mut linker.instance(crypto::NAME)?)?;
     programs::define(&mut linker.instance(programs::NAME)?)?;
     capsules::define(&mut linker.instance(capsules::NAME)?)?;
+    tables::define(&mut linker.instance(tables::NAME)?)?;
+    later::define(&mut linker.instance(later::NAME)?)?;
+    people::define(&mut linker.instance(people::NAME)?)?;
+    steps::define(&mut linker.instance(steps::NAME)?)?;
     linker.instance("althing:actor/types@0.1.0")?;
     actor::define(&mut linker.instance(actor::NAME)?)
 }

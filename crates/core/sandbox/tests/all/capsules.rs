@@ -4,7 +4,7 @@ use crate::common::{Memory, apply, component_of, engine, load, on_stack, query, 
 use althing_protocol::{Error, Kind, limits::FUEL_MAX};
 use althing_sandbox::{
     Call, CallContext, CapsuleInfo, Effort, Finished, Halt, Holds, Host, HostError, Image, Level,
-    Observed, Streams, inspect, inspect_under, limits::CAPSULE_BLOCK_BYTES_MAX,
+    Observed, Streams, inspect_under, limits::CAPSULE_BLOCK_BYTES_MAX,
 };
 use std::sync::{Arc, LazyLock};
 
@@ -246,5 +246,5 @@ fn semantics_1_rejects_the_capsules_interface() {
     let other = wat::parse_str(r#"(component (import "sleep" (func)))"#).unwrap();
     let refusal = format!("component: imports `sleep`, {OFFERED}");
     assert_eq!(inspect_under(1, &other).unwrap_err().message, refusal);
-    assert_eq!(inspect(&other).unwrap_err().message, format!("{refusal}, {CAPSULES}"));
+    assert_eq!(inspect_under(3, &other).unwrap_err().message, format!("{refusal}, {CAPSULES}"));
 }

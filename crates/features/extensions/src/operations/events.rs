@@ -183,7 +183,10 @@ async fn subscribe(
                 }
             }
             Cause::Resync(_) => page.gap = true,
-            Cause::Entry { .. } | Cause::Reading { .. } | Cause::Schedule { .. } => {}
+            Cause::Entry { .. }
+            | Cause::Reading { .. }
+            | Cause::Schedule { .. }
+            | Cause::Job { .. } => {}
         }
     }
     Ok(page)

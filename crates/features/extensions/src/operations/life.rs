@@ -72,11 +72,17 @@ impl Edit {
         self.show().await
     }
 
-    /// Adds the `grants` first, because `init` may need them. Revokes them if the upgrade fails.
+    /// Adds the `grants` first, because `init` may need them. Revokes them if the upgrade fails, and else those
+    /// that are no longer asked for.
     async fn upgrade(&self, new: Record, grants: &[Permit]) -> Result<Extension> {
         let given = self.grant(grants).await?;
+        let unused = self.no_longer_asked(&new);
         let refusal = match self.try_run(new).await {
             Ok(new) => match self.begin_run(new).await {
+                Ok(_) if !unused.is_empty() => {
+                    self.revoke(|held| unused.contains(held)).await?;
+                    return self.show().await;
+                }
                 // After `unavailable`, the write may still succeed.
                 Err(error) if error.kind != Kind::Unavailable => error,
                 begun => return begun,
@@ -84,6 +90,19 @@ impl Edit {
             Err(error) => error,
         };
         self.revoke(|held| given.contains(held)).await.and(Err(refusal))
+    }
+
+    /// The grants that only the old version has asked for. Those that the owner gave unasked are not among them.
+    fn no_longer_asked(&self, new: &Record) -> Vec<Permit> {
+        let asked = |record: &Record| {
+            Vec::from_iter(
+                record.active.iter().flat_map(Version::permits).flat_map(Permit::singles),
+            )
+        };
+        let (mut old, new) = (asked(&self.old), asked(new));
+        // A wider or a narrower request may still rely on the old grant.
+        old.retain(|old| !new.iter().any(|new| new.covers(&old.need()) || old.covers(&new.need())));
+        old
     }
 
     /// Clones the record for editing. Fails if there is no active version.

@@ -3,7 +3,7 @@
 use super::{Nothing, need_sys, reading};
 use crate::{api, errors::internal, show::is_zero};
 use althing_machine::{Machine, capsules::holdings};
-use althing_operations::Operation;
+use althing_operations::{Operation, actor::ShownFailure};
 use althing_protocol::{Error, Result, v1};
 use althing_realm::Realm;
 use althing_state::View;
@@ -62,6 +62,12 @@ pub struct Program {
     /// Present while the program is disabled: it refuses calls and queries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disabled: Option<Disabled>,
+    /// Present while a contract's data is brought to another version: it refuses calls and queries.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub upgrade: Option<ContractUpgrade>,
+    /// Such an upgrade that failed and was undone, until the next one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undone: Option<ContractUpgrade>,
     /// Number of capsules that the program holds. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub held_capsules: u64,
@@ -101,6 +107,41 @@ pub struct Disabled {
     pub removing: bool,
 }
 
+/// A contract's change of version that takes many entries.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ContractUpgrade {
+    /// The version that it leads to.
+    pub to: Image,
+    /// Index of the entry that began it.
+    pub index: u64,
+    /// `preparing` the tables, `migrating`, `finishing` or `undoing`.
+    pub phase: String,
+    /// The steps so far. While finishing or undoing, those that are left.
+    pub steps: u64,
+    /// Why it is undone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<ShownFailure>,
+}
+
+fn contract_upgrade(upgrade: v1::ContractUpgrade) -> ContractUpgrade {
+    let phase = if upgrade.failure.is_some() {
+        "undoing"
+    } else if upgrade.is_active {
+        "finishing"
+    } else if upgrade.changes.is_empty() {
+        "migrating"
+    } else {
+        "preparing"
+    };
+    ContractUpgrade {
+        to: image(upgrade.image.unwrap_or_default()),
+        index: upgrade.index,
+        phase: phase.into(),
+        steps: upgrade.steps,
+        failure: upgrade.failure.map(Into::into),
+    }
+}
+
 /// The name of an image's kind.
 pub(super) fn kind(info: &v1::ImageInfo) -> &'static str {
     match info.kind() {
@@ -126,6 +167,8 @@ fn program(view: &View, info: v1::ProgramInfo) -> Result<Program> {
     let publishers = info.publishers.unwrap_or_default().keys;
     let held = holdings(view, &info.program).map_err(internal)?;
     Ok(Program {
+        upgrade: info.upgrade.map(contract_upgrade),
+        undone: info.undone.map(contract_upgrade),
         held_capsules: held.capsules,
         held_bytes: held.bytes,
         program: info.program,
@@ -172,9 +215,24 @@ pub struct Shown {
     /// Whether the count was cut short. Counting stops at 100,000 keys or 64 MiB of keys and values.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keys_more: Option<bool>,
+    /// Number of rows in a contract's tables. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub rows: u64,
     /// The version of the program's data. Absent until the program is activated under semantics 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<DataVersion>,
+    /// The calls and jobs that a contract has scheduled, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub later: Option<LaterWork>,
+}
+
+/// The later work of a contract.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct LaterWork {
+    /// The items that wait for their time, or for their job.
+    pub waiting: u64,
+    /// Those of them whose call has failed, and will be tried again.
+    pub failing: u64,
 }
 
 /// The version of a program's keys, or of its actors' states.
@@ -201,6 +259,8 @@ pub(super) fn find(machine: &Machine, view: &View, program: &str) -> Result<v1::
 
 fn show(machine: &Machine, view: &View, input: ShowInput) -> Result<Shown> {
     let info = find(machine, view, &input.program)?;
+    let tables = machine.tables(view, &info.program).map_err(internal)?;
+    let rows = tables.iter().map(|(_, count)| count.rows).sum();
     let counted = input.count_keys.then(|| machine.program_keys(view, &info.program));
     let (keys, keys_more) = counted.transpose().map_err(internal)?.unzip();
     let data = machine.data_version(view, &info).map_err(internal)?.map(|data| DataVersion {
@@ -209,5 +269,9 @@ fn show(machine: &Machine, view: &View, input: ShowInput) -> Result<Shown> {
         from: data.from,
         migrated: data.migrated,
     });
-    Ok(Shown { program: program(view, info)?, keys, keys_more, data })
+    let mut agendas = machine.agendas(view).map_err(internal)?.into_iter();
+    let later = agendas.find(|(program, agenda)| *program == info.program && agenda.items > 0);
+    let later =
+        later.map(|(_, agenda)| LaterWork { waiting: agenda.items, failing: agenda.failing });
+    Ok(Shown { program: program(view, info)?, keys, keys_more, rows, data, later })
 }

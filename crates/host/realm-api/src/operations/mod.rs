@@ -17,7 +17,9 @@ pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod program_keys;
 pub(crate) mod programs;
+pub(crate) mod query_logs;
 pub(crate) mod semantics;
+pub(crate) mod tables;
 
 pub use jobs::{JobTroubles, job_troubles, jobs_overview};
 
@@ -38,6 +40,8 @@ pub fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     all.extend(catalog::operations(realm));
     all.extend(programs::operations(realm));
     all.push(program_keys::operation(realm));
+    all.push(query_logs::operation(realm));
+    all.push(tables::operation(realm));
     all.extend(images::operations(realm));
     all.extend(access::operations(realm));
     all.extend(admin::operations(realm));

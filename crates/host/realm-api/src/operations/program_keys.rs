@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{ops::Bound, sync::Arc};
 
-const METHOD: &str = "program_keys";
+pub(super) const METHOD: &str = "program_keys";
 
 pub(super) fn operation(realm: &Arc<Realm>) -> Operation {
     Operation::query(

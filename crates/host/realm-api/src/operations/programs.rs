@@ -1,6 +1,9 @@
 //! The descriptions, queries and logs of programs.
 
-use super::{actors, blocking, catalog, need_sys, page_limit};
+use super::{
+    actors, blocking, catalog, need_sys, page_limit,
+    tables::{self, StoredTable},
+};
 use crate::api;
 use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, text, with};
 use althing_protocol::{Error, Hash, Result, v1::image_info::Kind};
@@ -59,6 +62,9 @@ pub struct Description {
     /// with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
     /// optionally a text `about`. For actors, an object with the JSON schemas `message` and `state`.
     pub description: Option<Value>,
+    /// A contract's tables, including those of earlier versions that still have rows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tables: Vec<StoredTable>,
     /// The log index at which the read was served.
     pub index: u64,
 }
@@ -73,7 +79,10 @@ async fn describe(
     let index = view.applied().index;
     let state = view.clone();
     let id = program.clone();
-    let info = blocking_with(&realm, move |it| catalog::find(it.machine(), &state, &id)).await?;
+    let read = move |it: &Realm| {
+        Ok((catalog::find(it.machine(), &state, &id)?, tables::stored(it.machine(), &state, &id)?))
+    };
+    let (info, tables) = blocking_with(&realm, read).await?;
     // A disabled program has an active image too.
     let image = info.active.ok_or_else(|| {
         Error::not_found(format!("program {program}: staged but not active; activate it"))
@@ -88,7 +97,7 @@ async fn describe(
         }
     };
     let version = image.manifest.unwrap_or_default().version;
-    Ok(Description { program, version, kind, description, index })
+    Ok(Description { program, version, kind, description, tables, index })
 }
 
 /// A contract query to run.

@@ -101,6 +101,9 @@ pub struct ShownOutcome {
     /// The error's text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
+    /// The `code` and `data` with which a contract has refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<Value>,
     /// When to try again, in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry_after_ms: Option<u64>,
@@ -257,6 +260,7 @@ pub fn show_outcome(instruction: &v1::Instruction, outcome: v1::Outcome) -> Show
             let error = Error::from(&failure);
             shown.ok = false;
             shown.kind = Some(Kind::name(error.kind).into());
+            shown.refusal = error.refusal.map(|refusal| refusal.to_json());
             shown.message = Some(error.message);
             shown.retry_after_ms = error.retry_after_ms;
         }

@@ -5,6 +5,7 @@ use althing_operations::{sys::ShownLease, text};
 use althing_protocol::{
     capsules::{CALL, WRITE},
     people::{ADD_DEVICE, SIGN_OUT},
+    tables::IMPORT,
     v1,
 };
 use data_encoding::HEXLOWER;
@@ -46,6 +47,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
         }),
         "disable" | "enable" | "remove" => plain::<v1::ProgramName>(bytes),
         "program_rules" => decode(bytes, program_rules),
+        IMPORT => decode(bytes, import),
         "semantics" => plain::<v1::Semantics>(bytes),
         "leases.acquire" => plain::<v1::LeaseAcquire>(bytes),
         "leases.renew" | "leases.release" => plain::<v1::LeaseHeld>(bytes),
@@ -70,6 +72,7 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
             decode(bytes, program)
         }
         "remove" => plain::<v1::Removed>(bytes),
+        IMPORT => plain::<v1::TableImported>(bytes),
         "leases.acquire" | "leases.renew" => {
             decode(bytes, |lease: v1::NamedLease| json!(ShownLease::from(lease)))
         }
@@ -219,6 +222,12 @@ fn stage(stage: v1::Stage) -> Value {
     let publisher = HEXLOWER.encode(&publisher);
     let signature = HEXLOWER.encode(&signature);
     shown.with("signature", json!({"publisher": publisher, "signature": signature})).done()
+}
+
+fn import(import: v1::TableImport) -> Value {
+    let existing = import.existing().as_str_name().to_lowercase();
+    let rows = Value::from_iter(import.lines.iter().map(|line| line.row.parse::<Value>().ok()));
+    json!({"program": import.program, "table": import.table, "rows": rows, "existing": existing})
 }
 
 fn program_rules(rules: v1::ProgramRules) -> Value {

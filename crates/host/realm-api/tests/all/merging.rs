@@ -31,7 +31,7 @@ fn put(path: impl AsRef<str>) -> v1::Instruction {
 }
 
 fn call(program: &str) -> v1::Instruction {
-    v1::Instruction { program_id: program.into(), method: "run".into(), args: Vec::new() }
+    v1::Instruction::new(program, "run", Vec::new())
 }
 
 async fn has(realm: &Realm, path: &str) -> bool {

@@ -83,6 +83,12 @@ fn parameters() -> Value {
                 "default": "linearizable",
             },
         },
+        "IdempotencyKey": {
+            "name": "Idempotency-Key",
+            "in": "header",
+            "description": "For a day, a repeat of a replicated action with this key gets the first outcome, at any member.",
+            "schema": { "type": "string", "pattern": r"^[\x21-\x2b\x2d-\x7e]{1,256}$" },
+        },
         "From": parameter("from", "Index of the first entry. Without it, the stream begins now.", schemas::index()),
         "LastEventId": {
             "name": "Last-Event-ID",

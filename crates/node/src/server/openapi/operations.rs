@@ -18,6 +18,9 @@ pub(super) fn path(descriptor: &Descriptor) -> Value {
     let answers = answers(refusals::all(), about, "application/json", output);
     let (tag, parameters) = match descriptor.kind {
         OperationKind::Query => ("query", vec![shared("parameters", "Read")]),
+        OperationKind::Action if descriptor.replicated => {
+            ("action", vec![shared("parameters", "IdempotencyKey")])
+        }
         OperationKind::Action => ("action", Vec::new()),
     };
     let article = if descriptor.grant.program.is_empty() { "" } else { "the grant " };

@@ -15,6 +15,7 @@ pub(super) fn all(registry: &Registry) -> Object {
     let common = [
         ("Error", error()),
         ("MissingGrant", missing_grant()),
+        ("ContractRefusal", contract_refusal()),
         ("Refusal", refusal()),
         ("KeyChange", key_change()),
         ("Event", written.add("log", SchemaGenerator::subschema_for::<ShownEvent>)),
@@ -53,6 +54,7 @@ fn error() -> Value {
                 "type": "string",
             },
             "grant": shared("schemas", "MissingGrant"),
+            "refusal": shared("schemas", "ContractRefusal"),
             "retry_after_ms": {
                 "description": "Milliseconds after which it is worth trying again, if the node can tell.",
                 "type": "integer",
@@ -70,6 +72,18 @@ fn missing_grant() -> Value {
         "properties": {
             "name": { "description": "Program and method, like `sys/put`.", "type": "string" },
             "command": { "description": "The command that gives it, quoted for a shell.", "type": "string" },
+        },
+    })
+}
+
+fn contract_refusal() -> Value {
+    json!({
+        "description": "Present if a contract has refused, rather than crashed.",
+        "type": "object",
+        "required": ["code", "data"],
+        "properties": {
+            "code": { "description": "The contract's own code, `refused` or `bad-arguments`.", "type": "string" },
+            "data": { "description": "Any JSON." },
         },
     })
 }

@@ -13,6 +13,8 @@ pub(super) const USE_WASI: &str = "add `wasi = true` to [package.metadata.althin
 /// Strings from std that are linked into a module only if printing or reading the clock is reachable.
 const PRINTS: &[u8] = b"failed printing to ";
 const ASKS_THE_TIME: &[u8] = b"time not implemented on this platform";
+/// Crates like `chrono` take bare wasm32 for a browser, and import its clock through `wasm-bindgen`.
+const IMPORTS_FROM_BROWSER: &[u8] = b"__wbindgen_placeholder__";
 
 /// The target for which a guest is compiled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,6 +72,17 @@ pub(super) fn check_may_use_wasi(name: &str, module: &[u8]) -> Result<()> {
     )))
 }
 
+/// Rejects a bare `module` that imports from JavaScript.
+pub(super) fn check_needs_no_browser(name: &str, module: &[u8]) -> Result<()> {
+    if memmem::find(module, IMPORTS_FROM_BROWSER).is_none() {
+        return Ok(());
+    }
+    let remedy = Pure::of(module).map_or(USE_WASI, |it| it.instead_of_the_clock);
+    Err(Error::invalid(format!(
+        "{name}: uses a crate that asks a browser for the time or for random numbers; {remedy}"
+    )))
+}
+
 /// Returns warnings for calls in `module` that do not work without WASI.
 pub(super) fn warnings(name: &str, module: &[u8]) -> Vec<String> {
     let pure = Pure::of(module);
@@ -88,4 +101,18 @@ pub(super) fn warnings(name: &str, module: &[u8]) -> Vec<String> {
         ));
     }
     warnings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_import_from_a_browser_is_answered_with_the_switch_for_wasi() {
+        let empty = b"\0asm\x01\0\0\0";
+        assert_eq!(check_needs_no_browser("x", empty), Ok(()));
+        let import = [&[2, 30, 1, 24], IMPORTS_FROM_BROWSER, &[1, b'f', 0, 0]].concat();
+        let error = check_needs_no_browser("x", &[empty, &import[..]].concat()).unwrap_err();
+        assert!(error.message.ends_with(USE_WASI), "{error}");
+    }
 }

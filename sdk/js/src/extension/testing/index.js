@@ -88,6 +88,14 @@ export class MockHost {
     this.emit({ type: "published", topic: `${publisher}/${topic}`, payload, publisher, ...entry });
   }
 
+  runJob(extension, type, args = {}, { id = 1, attempt = 1 } = {}) {
+    const answers = [];
+    this.#record("job.answer", answers);
+    const payload = { id, type, arguments: args, attempt, key: `job-${id}` };
+    this.#logging(() => deliver(extension, { type: "other", topic: "job", payload }));
+    return answers[0].value ?? null;
+  }
+
   settle(extension) {
     for (let step = 0; this.#events.length > 0; step += 1) {
       if (step === STEPS_MAX) {

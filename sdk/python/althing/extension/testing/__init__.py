@@ -19,6 +19,7 @@ from althing._host import enter
 from althing.extension._calls import Config, Limits, Refusal, payload_of
 from althing.extension._client import Client
 from althing.extension._household import Firing, Reading
+from althing.extension._job import Job
 from althing.extension._life import (
     Event,
     Extension,
@@ -160,6 +161,13 @@ class MockHost:
         publisher = f"program:{contract}"
         now_us = self._tick()
         self.emit(Published(f"{publisher}/{topic}", payload, publisher, self._tree.index, now_us))
+
+    def run_job(self, extension: Extension, job: Job) -> Any:
+        """Runs one attempt at ``job``, and gives its result."""
+        answers = self._record("job.answer")
+        with self._logging(), as_in_component(type(extension)):
+            deliver(extension, Other("job", asdict(job)))
+        return answers[0]["value"]
 
     def settle(self, extension: Extension) -> None:
         """Delivers all waiting events. After an exception, its event waits for the next call."""

@@ -1,6 +1,6 @@
 //! Wrappers for the `capsules` interface, which a component imports only if it calls one of them.
 
-use crate::{Result, bindings::capsules::althing::contract::capsules as wit, capsules::Info};
+use crate::{Result, bindings::optional::althing::contract::capsules as wit, capsules::Info};
 
 fn info(wit::Info { id, size, holds }: wit::Info) -> Info {
     Info { id, size, holds }

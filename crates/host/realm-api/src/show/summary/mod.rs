@@ -10,6 +10,7 @@ use althing_protocol::{
     ACTOR, SYS, TokenRole,
     capsules::{CALL, WRITE},
     grant::{NOBODY, OPENED},
+    tables::IMPORT,
 };
 use serde_json::Value;
 
@@ -249,6 +250,10 @@ fn of_programs(method: &str, args: &Value) -> Option<SummaryAction> {
         "disable" => SummaryAction::new("disabled", "disable", program),
         "enable" => SummaryAction::new("enabled", "enable", program),
         "remove" => SummaryAction::new("removed", "remove", program),
+        IMPORT => {
+            let rows = format!("rows into the table {} of {program}", text(args, "table"));
+            SummaryAction::new("imported", "import", rows)
+        }
         "program_rules" => {
             SummaryAction::new("changed", "change", format!("who manages {program}"))
         }
@@ -343,6 +348,7 @@ mod tests {
             ok: output.is_some(),
             kind: None,
             message: None,
+            refusal: None,
             retry_after_ms: None,
             output,
             output_base64: None,

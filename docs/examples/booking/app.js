@@ -1,0 +1,81 @@
+// Bookings of a workshop's machines. Times are minutes since 1970, UTC.
+
+import { contract, ensure, events, method, nullable, text, u32 } from "althing";
+import * as later from "althing/later";
+import * as people from "althing/people";
+import { table } from "althing/tables";
+
+const EUROS_PER_MINUTE = 0.25;
+const REMINDER_MINUTES = 10;
+const MINUTE_US = 60e6;
+
+const bookings = table("bookings", {
+  columns: {
+    id: "integer",
+    member: "text",
+    machine: "text",
+    start: "integer",
+    end: "integer",
+    euros: "number",
+    paid: "boolean",
+  },
+  key: "id",
+  indexes: { by_member: ["member", "start"], by_start: ["start"] },
+  unique: { by_machine: ["machine", "start"] },
+});
+
+export default contract({
+  tables: [bookings],
+  calls: {
+    book: method({ machine: text, start: u32, end: u32 }, book, "Books a machine, and charges for it."),
+    cancel: method({ id: u32 }, cancel, "Frees a paid booking. Its member and admins may."),
+  },
+  scheduled: {
+    settle: method({ id: u32, result: later.result }, settle),
+    remind: method({ id: u32 }, remind),
+  },
+  queries: {
+    mine: method({ after: nullable(text).or(null) }, mine, "The caller's bookings, a page at a time."),
+  },
+});
+
+function book({ machine, start, end }) {
+  ensure(start < end, "end: must be after the start");
+  const range = { index: "by_machine", equal: [machine], below: end, reverse: true, limit: 1 };
+  const [last] = bookings.page(range).rows;
+  ensure(!last || last.end <= start, `${machine}: is taken`, "taken", { until: last?.end });
+  const [member, euros] = [caller(), (end - start) * EUROS_PER_MINUTE];
+  const { id } = bookings.insert({ member, machine, start, end, euros, paid: false });
+  later.job(`charge/${id}`, { type: "charge", arguments: { member, euros } }, "settle", { id });
+  return id;
+}
+
+function settle({ id, result }) {
+  if (!result.value?.paid) return bookings.delete(id);
+  const { start } = bookings.update(id, { paid: true });
+  later.call(`remind/${id}`, (start - REMINDER_MINUTES) * MINUTE_US, "remind", { id });
+}
+
+function remind({ id }) {
+  events.emit("reminder", bookings.get(id));
+}
+
+function cancel({ id }) {
+  const booking = bookings.get(id);
+  ensure(booking, `booking ${id}: does not exist`, "missing");
+  const may = booking.member === caller() || people.hasRole("admin");
+  ensure(may, `booking ${id}: is somebody else's`, "forbidden");
+  ensure(booking.paid, `booking ${id}: is being charged; try again soon`, "unpaid");
+  bookings.delete(id);
+  later.cancel(`remind/${id}`);
+}
+
+function mine({ after }) {
+  return bookings.page({ index: "by_member", equal: [caller()], after, limit: 50 });
+}
+
+function caller() {
+  const person = people.caller();
+  ensure(person, "only people book", "forbidden");
+  return person.id;
+}

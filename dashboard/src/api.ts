@@ -89,7 +89,7 @@ export async function call<Name extends Operation>(
     return answer.output;
   };
   if (operation.startsWith("query:")) return atAnyMember(send);
-  return takesKey(operation) ? sendOnce(send, isUnanswered) : send();
+  return (await takesKey(operation)) ? sendOnce(send, isUnanswered) : send();
 }
 
 function isUnanswered(error: unknown): boolean {

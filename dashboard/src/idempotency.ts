@@ -1,7 +1,7 @@
 // Sends a replicated action until it is answered. Its idempotency key lets it take effect once.
 
-import { identity } from "./moving/identity.ts";
-import { after } from "./moving/probe.ts";
+import { after, identify } from "./moving/probe.ts";
+import { server } from "./moving/server.ts";
 import { REPLICATED } from "./replicated.ts";
 
 /** Long enough for an election, and for the page to move to another member. */
@@ -10,9 +10,13 @@ const PAUSE_MS = 500;
 
 /** The keys that the realm may forget. They go with the next action. */
 const answered: string[] = [];
+/** Once a realm honours keys, it always will. */
+let isHonoured = false;
 
-export function takesKey(operation: string): boolean {
-  return REPLICATED.has(operation) && identity.value?.takes_idempotency_keys === true;
+export async function takesKey(operation: string): Promise<boolean> {
+  if (!REPLICATED.has(operation)) return false;
+  isHonoured ||= (await identify(server.value.origin))?.takes_idempotency_keys === true;
+  return isHonoured;
 }
 
 export async function sendOnce<T>(

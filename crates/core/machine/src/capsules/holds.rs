@@ -6,7 +6,7 @@
 use super::{Capsule, dropped, size_of_record};
 use crate::{
     Fault, Halt,
-    family::rows,
+    family::{atomically, rows},
     grants::{Read, decode_stored},
 };
 use althing_protocol::{Hash, capsules, limits, v1};
@@ -189,20 +189,6 @@ fn note_change(scope: &mut Scope, id: &[u8]) -> Result<u64, Fault> {
 
 fn journal_key(number: u64) -> Key {
     Key::new(JOURNAL, &(number % JOURNAL_CHANGES_MAX).to_be_bytes())
-}
-
-/// Runs a multi-row `change` atomically, because a contract may continue after a rejected write.
-fn atomically<T>(
-    scope: &mut Scope,
-    change: impl FnOnce(&mut Scope) -> Result<T, Fault>,
-) -> Result<T, Fault> {
-    let savepoint = scope.savepoint();
-    let changed = change(scope);
-    match changed {
-        Ok(_) => scope.release(savepoint),
-        Err(_) => scope.rollback(savepoint),
-    }
-    changed
 }
 
 fn put(scope: &mut Scope, space: &str, key: &[u8], row: &impl Message) -> Result<(), Fault> {

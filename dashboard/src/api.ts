@@ -92,7 +92,9 @@ export async function call<Name extends Operation>(
   return (await takesKey(operation)) ? sendOnce(send, isUnanswered) : send();
 }
 
-function isUnanswered(error: unknown): boolean {
+/** A busy node says nothing about an earlier attempt that `isInDoubt`. */
+function isUnanswered(error: unknown, isInDoubt = false): boolean {
+  if (isInDoubt && isKind(error, "exhausted")) return true;
   return error instanceof Away || isKind(error, "unavailable");
 }
 

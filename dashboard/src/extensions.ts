@@ -38,8 +38,7 @@ export function lacksGrants({ active }: Extension): boolean {
   return active?.requests.some(({ granted }) => !granted) ?? false;
 }
 
-export function isAmong(permits: Permit[], { program, method, prefix }: Permit): boolean {
-  return permits.some(
-    (one) => one.program === program && one.method === method && one.prefix === prefix,
-  );
+export function isAmong(permits: Permit[], permit: Permit): boolean {
+  const fields = ["program", "method", "prefix", "for_contract"] as const;
+  return permits.some((one) => fields.every((field) => one[field] === permit[field]));
 }

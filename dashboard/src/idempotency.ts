@@ -21,7 +21,7 @@ export async function takesKey(operation: string): Promise<boolean> {
 
 export async function sendOnce<T>(
   send: (headers: Record<string, string>) => Promise<T>,
-  isUnanswered: (error: unknown) => boolean,
+  isUnanswered: (error: unknown, isInDoubt: boolean) => boolean,
 ): Promise<T> {
   const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
   const headers = { "idempotency-key": key, "idempotency-release": answered.splice(0).join() };
@@ -32,7 +32,7 @@ export async function sendOnce<T>(
       try {
         return await send(headers);
       } catch (error) {
-        if (!isUnanswered(error)) throw error;
+        if (!isUnanswered(error, isInDoubt)) throw error;
         isInDoubt = true;
         if (performance.now() > endsMs) throw error;
       }

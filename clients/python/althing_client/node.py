@@ -1,5 +1,6 @@
 """A node, seen from a program."""
 
+import json
 import os
 from base64 import b64encode
 from collections.abc import Iterator
@@ -14,7 +15,7 @@ from .files import Downloaded, LocalPath, Readable, Writable
 from .members import Members
 from .operations import Actions, Queries, Read
 from .stream import Followed, follow
-from .types import Concluded, Event, KeyChange
+from .types import Concluded, Event, KeyChange, LiveAnswer
 
 
 class Node:
@@ -101,6 +102,14 @@ class Node:
         asked = {"program": program, "topic": topic}
         query = {name: value for name, value in asked.items() if value is not None} | begin(start)
         return follow(self._members, "/v1/events", query, last_id)
+
+    def follow(
+        self, program: str, method: str, args: dict[str, Any] | None = None
+    ) -> Iterator[Followed[LiveAnswer]]:
+        """Follows a query of a contract: its current answer, and then each changed one."""
+        query = {"program": program, "method": method, "args": json.dumps(args or {})}
+        # Such a stream has no place to begin, which an id stands in for.
+        return follow(self._members, "/v1/follow", query, last_id="0")
 
 
 def default_data_dir() -> Path:

@@ -38,6 +38,14 @@ class Stream(unittest.TestCase):
             self.assertEqual(keys(mock, 1), ["/a"])
             self.assertEqual(mock.seen[1].path, "/v1/watch?prefix=%2F&from=42")
 
+    def test_a_query_is_followed_across_connections(self) -> None:
+        answers = [Answer(f'id: 5{n}\ndata: {{"query": 0, "output": {n}}}\n\n') for n in (1, 2)]
+        with serving(*answers) as mock:
+            followed = Node(mock.url, "token").follow("shop", "left", {"id": 7})
+            self.assertEqual([it.data.get("output") for it in islice(followed, 2)], [1, 2])
+            path = "/v1/follow?program=shop&method=left&args=%7B%22id%22%3A+7%7D"
+            self.assertEqual([seen.path for seen in mock.seen], [path, path])
+
     def test_it_waits_for_a_node_that_stops(self) -> None:
         stops = Answer(changed("50.0", "/a") + refused("unavailable"))
         away = Answer(error("unavailable"), status=503)

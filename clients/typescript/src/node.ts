@@ -95,6 +95,16 @@ export class Node {
   ): AsyncGenerator<Followed<Schemas["Event"]>, void, void> {
     return follow(this.connections, "/v1/events", wanted, begin);
   }
+
+  /** Follows a query of a contract: its current answer, and then each changed one. */
+  follow(
+    { program, method, args = {} }: { program: string; method: string; args?: unknown },
+    options: Pick<Begin, "signal"> = {},
+  ): AsyncGenerator<Followed<Schemas["LiveAnswer"]>, void, void> {
+    const query = { program, method, args: JSON.stringify(args) };
+    // Such a stream has no place to begin, which an id stands in for.
+    return follow(this.connections, "/v1/follow", query, { ...options, lastId: "0" });
+  }
 }
 
 function defaultDataDir(): string {

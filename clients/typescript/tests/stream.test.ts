@@ -35,6 +35,18 @@ test("a change before the first event is not missed", async () => {
   assert.equal(mock.seen[1]?.path, "/v1/watch?prefix=%2F&from=42");
 });
 
+test("a query is followed across connections", async () => {
+  const answer = (n: number) => ({ body: `id: 5${n}\ndata: {"query": 0, "output": ${n}}\n\n` });
+  await using mock = await serving([answer(1), answer(2)]);
+  const node = new Node({ url: mock.url, token: "token" });
+  const outputs = [];
+  for await (const { data } of node.follow({ program: "shop", method: "left", args: { id: 7 } })) {
+    if (outputs.push(data.output) === 2) break;
+  }
+  assert.deepEqual(outputs, [1, 2]);
+  assert.equal(mock.seen[1]?.path, "/v1/follow?program=shop&method=left&args=%7B%22id%22%3A7%7D");
+});
+
 test("it waits for a node that stops", async () => {
   const stops = { body: changed("50.0", "/a") + refused("unavailable") };
   await using mock = await serving([stops, away, { body: changed("51.0", "/b") }]);

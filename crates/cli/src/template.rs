@@ -32,6 +32,8 @@ pub(crate) const SKIPPED: [&str; 4] = ["tests", "__pycache__", "node_modules", "
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Kind {
+    /// A bundle of the other kinds.
+    App,
     Contract,
     Actor,
     Transform,
@@ -50,6 +52,7 @@ impl Kind {
     /// Returns the placeholder project name used in this kind's templates.
     fn example(self) -> &'static str {
         match self {
+            Self::App => "chores",
             Self::Contract => "guestbook",
             Self::Actor => "tally",
             Self::Transform => "margin",
@@ -69,6 +72,26 @@ impl Kind {
     fn languages(self) -> String {
         let there = Language::ALL.into_iter().filter(|language| self.template(*language).is_some());
         there.map(Language::name).collect::<Vec<_>>().join(" or ")
+    }
+}
+
+/// The language of an application. TypeScript uses the SDK for JavaScript.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum AppLanguage {
+    Rust,
+    Python,
+    Js,
+    Ts,
+}
+
+impl AppLanguage {
+    pub(crate) fn of_sdk(self) -> Language {
+        match self {
+            Self::Rust => Language::Rust,
+            Self::Python => Language::Python,
+            Self::Js | Self::Ts => Language::Js,
+        }
     }
 }
 
@@ -114,12 +137,34 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
 
 /// Generates a web app: an extension project, with the files of `templates/web` laid over it.
 pub(crate) fn web_project(name: &ProgramId, language: Language) -> Result<Vec<File>> {
-    let mut files = project(Kind::Extension, name, language)?;
-    for layer in ["shared", language.name()] {
-        let template = TEMPLATES.get_dir(format!("web/{layer}")).ok_or_else(|| {
-            Error::internal(format!("template web/{layer} is not in this binary"))
-        })?;
-        for file in renamed(template, WEB_EXAMPLE, name) {
+    let files = project(Kind::Extension, name, language)?;
+    lay_over(files, ["web/shared", &format!("web/{language}")], WEB_EXAMPLE, name)
+}
+
+pub(crate) fn application(name: &ProgramId, language: AppLanguage) -> Result<Vec<File>> {
+    let files = support(Path::new("vendor"), language.of_sdk())?;
+    let mut files = lay_over(
+        files,
+        ["app/shared", &format!("app/{}", word(language))],
+        Kind::App.example(),
+        name,
+    )?;
+    files.retain(|file| language != AppLanguage::Ts || file.path != Path::new("screen/screen.js"));
+    Ok(files)
+}
+
+/// Adds the files of the templates `layers`, each of which replaces those before it. Sorts them by path.
+fn lay_over(
+    mut files: Vec<File>,
+    layers: [&str; 2],
+    example: &str,
+    name: &ProgramId,
+) -> Result<Vec<File>> {
+    for layer in layers {
+        let template = TEMPLATES.get_dir(layer);
+        let template = template
+            .ok_or_else(|| Error::internal(format!("template {layer} is not in this binary")))?;
+        for file in renamed(template, example, name) {
             if file.path == Path::new("althing.toml") {
                 // An app's name becomes part of a host name, so it has stricter rules.
                 check_extension_manifest(&file.bytes)?;

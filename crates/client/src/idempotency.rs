@@ -2,7 +2,7 @@
 
 use crate::{
     Client,
-    retry::{is_refusal, is_transient, retry},
+    retry::{is_refusal, is_transient, retry, was_not_begun},
 };
 use althing_operations::Freshness;
 use althing_protocol::{
@@ -10,7 +10,7 @@ use althing_protocol::{
     idempotency::{KEY_HEADER, RELEASE_HEADER},
 };
 use serde_json::{Value, json};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::OnceLock;
 use tonic::metadata::MetadataMap;
 
 const PING: &str = "query:node.ping.v1";
@@ -36,22 +36,23 @@ impl Client {
     pub(crate) async fn call_once(&self, operation: &str, input: &Value) -> Result<Value> {
         let key = format!("{:032x}", rand::random::<u128>());
         let keyed = metadata(KEY_HEADER, &key)?;
-        let is_in_doubt = AtomicBool::new(false);
+        let doubt = OnceLock::new();
         let attempt = || async {
             let answer = self.attempt(operation, input, Freshness::default(), &keyed).await;
-            is_in_doubt.fetch_or(
-                answer.as_ref().is_err_and(|error| !is_refusal(error)),
-                Ordering::Relaxed,
-            );
+            if let Some(error) = answer.as_ref().err().filter(|error| !is_refusal(error)) {
+                doubt.get_or_init(|| error.clone());
+            }
             answer
         };
         let answer = retry(self.options.retry, is_transient, attempt).await.answer;
         // An attempt that got no answer may still be on its way, and must find the key.
-        if !is_in_doubt.into_inner() {
-            let release = metadata(RELEASE_HEADER, &key)?;
-            // Without this, the realm forgets the key after a day.
-            let _ = self.attempt(PING, &json!({}), Freshness::Local, &release).await;
+        if let Some(doubt) = doubt.into_inner() {
+            // A busy node says nothing about that attempt.
+            return answer.map_err(|error| if was_not_begun(&error) { doubt } else { error });
         }
+        let release = metadata(RELEASE_HEADER, &key)?;
+        // Without this, the realm forgets the key after a day.
+        let _ = self.attempt(PING, &json!({}), Freshness::Local, &release).await;
         answer
     }
 }

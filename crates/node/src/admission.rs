@@ -14,6 +14,8 @@ const RETRY_AFTER_MS: u64 = 50;
 const STREAM_RETRY_AFTER_MS: u64 = 1_000;
 /// Maximum concurrent worker polls: four per worker, at the realm's worker limit.
 const POLLS_MAX: usize = 4 * althing_protocol::limits::WORKERS_MAX;
+/// Maximum screens of apps that follow queries. Their connections have a limit too, but one may carry many.
+const SCREENS_MAX: usize = 4_096;
 
 /// Held for the duration of a request or stream.
 pub(crate) type Permit = OwnedSemaphorePermit;
@@ -29,6 +31,7 @@ pub(crate) struct Admission {
     pub(crate) extension_streams: Permits,
     /// Worker polls have their own pool, so waiting polls never block other requests.
     pub(crate) polls: Permits,
+    pub(crate) screens: Permits,
 }
 
 impl Admission {
@@ -42,6 +45,7 @@ impl Admission {
         let streams =
             "streams are open, which is the limit (limits.streams_max); close one, or try later";
         let polls = "worker polls are waiting, which is the limit; try later";
+        let screens = "screens are following queries, which is the limit; try later";
         Self {
             subjects: limits.subjects.iter().map(of_subject).collect(),
             rate: RateLimit::new(at_least_one(limits.rate_per_second), at_least_one(limits.burst)),
@@ -49,6 +53,7 @@ impl Admission {
             streams: Permits::new(limits.streams_max, STREAM_RETRY_AFTER_MS, streams),
             extension_streams: Permits::new(limits.streams_max, STREAM_RETRY_AFTER_MS, streams),
             polls: Permits::new(POLLS_MAX, STREAM_RETRY_AFTER_MS, polls),
+            screens: Permits::new(SCREENS_MAX, STREAM_RETRY_AFTER_MS, screens),
         }
     }
 

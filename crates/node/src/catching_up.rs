@@ -126,7 +126,7 @@ fn needs_a_person(members: &MemberList) -> bool {
     waits && live.any(|it| it.silent_ms.is_some())
 }
 
-fn behind() -> Error {
+pub(crate) fn behind() -> Error {
     Error::unavailable(
         "this machine has not caught up with the others, so it cannot tell who still has access; try again, or \
          use another machine. Its owner can see why with `althing status` there",

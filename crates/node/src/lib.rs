@@ -35,6 +35,7 @@ mod labels;
 mod last_writes;
 mod later;
 mod listen;
+mod live_queries;
 mod membership;
 mod metrics;
 mod mounts;

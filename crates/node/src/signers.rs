@@ -13,7 +13,7 @@ impl Signers for Host {
     }
 
     fn sign_in(&self, key: &SecretKey) -> bool {
-        self.visitors.sign_in(&self.realm, key)
+        self.visitors.sign_in(&self.realm, key).is_some()
     }
 
     fn local(&self) -> Option<Caller> {

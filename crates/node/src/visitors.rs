@@ -93,13 +93,11 @@ impl Visitors {
         Some(caller)
     }
 
-    /// Caches the key of a device password. Returns false if it has ended.
-    pub(crate) fn sign_in(&self, realm: &Realm, secret: &SecretKey) -> bool {
-        let is_valid = caller_of(realm, secret.public()).is_some();
-        if is_valid {
-            self.0.lock().insert(secret.clone());
-        }
-        is_valid
+    /// Caches the key of a limited device, and returns its caller unless it has ended.
+    pub(crate) fn sign_in(&self, realm: &Realm, secret: &SecretKey) -> Option<Caller> {
+        let (caller, _) = caller_of(realm, secret.public())?;
+        self.0.lock().insert(secret.clone());
+        Some(caller)
     }
 
     /// Returns whether `caller` has a realm-wide token that is still valid.

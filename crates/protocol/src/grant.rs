@@ -15,6 +15,20 @@ pub const PRESENT: &str = "present";
 /// Pseudo-method granted to [`NOBODY`] as a marker. The grant's id records the entry at which a path stopped being
 /// private.
 pub const OPENED: &str = "opened";
+/// The program and the method of the grant that opens an app.
+pub const APP: &str = "app";
+/// See [`APP`].
+pub const VISIT: &str = "visit";
+
+/// The grant that a person needs to open the app `name`.
+pub fn visit_grant(name: &str) -> RequiredGrant {
+    RequiredGrant::new(APP, VISIT).at(format!("{name}/"))
+}
+
+/// The subject that stands for everybody who may open the app `name`. It takes grants only for the program `name`.
+pub fn visitors_of(name: &str) -> String {
+    format!("visitor:{name}")
+}
 
 impl Grant {
     /// Returns whether the grant is unexpired at `now_us`.

@@ -31,17 +31,26 @@ path = "/shopping"
 reason = "To show the list."
 `;
 
-/** Builds outside the hosts' network, because the first build downloads its tools. */
-export async function build(project: string): Promise<string> {
+/** Builds a tutorial's project outside the hosts' network, because the first build downloads its tools. */
+export async function build(project: string, kind = "extension", name = "shopping"): Promise<string> {
   const env = {
     ...process.env,
     ALTHING_TOOLS: join(REPOSITORY, "target/tools"),
     ALTHING_CACHE: join(REPOSITORY, "target"),
   };
   const althing = (...args: string[]) => promisify(execFile)(binary(), args, { env });
-  await althing("new", "extension", "shopping", "--lang", "js", "--dir", project);
-  cpSync(join(REPOSITORY, "docs/examples/shopping"), project, { recursive: true });
+  await althing("new", kind, name, "--lang", "js", "--dir", project);
+  cpSync(join(REPOSITORY, "docs/examples", name), project, { recursive: true });
   return JSON.parse((await althing("build", project, "--json")).stdout).component;
+}
+
+/** Opens the home page with `token`, in a profile of its own. */
+export async function openHome(t: TestContext, browser: Browser, token: string): Promise<Page> {
+  const page = await (await freshProfile(t, browser)).newPage();
+  await page.goto(`${PAGE}/#token=${token}`);
+  await page.getByRole("heading", { name: "Machines" }).waitFor();
+  await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
+  return page;
 }
 
 export class Shop {
@@ -70,11 +79,7 @@ export class Shop {
 
   /** Opens the home page for a new person, in a profile of their own. */
   async signIn(t: TestContext, name: string, role?: string): Promise<Page> {
-    const page = await (await freshProfile(t, this.browser)).newPage();
-    await page.goto(`${PAGE}/#token=${await this.newToken(name, role)}`);
-    await page.getByRole("heading", { name: "Machines" }).waitFor();
-    await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
-    return page;
+    return openHome(t, this.browser, await this.newToken(name, role));
   }
 
   /** A new person taps the tile of the list. */

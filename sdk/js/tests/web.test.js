@@ -17,11 +17,31 @@ function seen(pick, options, target) {
 }
 
 test("queries and forms are parsed as browsers parse them", () => {
-  for (const body of ["", "a=1&a=2&&b&=c", "a=x+y%2B=?", "%C3%A4=%ff%zz%u0041%", "__proto__=ä"]) {
+  for (const body of ["", "a=1&a=2&&b&=c", "a=x+y%2B=?", "%C3%A4=%zz%u0041%", "__proto__=ä"]) {
     const expected = [...new URLSearchParams(body)];
     const both = (request) => [[...request.query.entries()], [...request.form().entries()]];
     assert.deepEqual(seen(both, { body }, `/?${body}`), [expected, expected]);
   }
+});
+
+test("a query that is not UTF-8 is mended", () => {
+  assert.equal(seen(({ query }) => query.get("a"), {}, "/?a=%ff"), "\ufffd");
+});
+
+test("a byte order mark is not part of the body's text", () => {
+  assert.deepEqual(seen((request) => request.json(), { body: "\ufeff[1]" }), [1]);
+});
+
+test("no status or header of a response is dropped in silence", () => {
+  assert.throws(() => Response.json({}, 404), /write { status: 404 }/);
+  const headers = [["Set-Cookie", "a=1"], ["set-cookie", "b=2"], ["Content-Type", "text/csv"]];
+  const expected = { "set-cookie": ["a=1", "b=2"], "content-type": "text/csv" };
+  assert.deepEqual(Response.html("", { headers }).headers, expected);
+  assert.deepEqual(new Response("", { headers: new Map([["A", "b"]]) }).headers.a, "b");
+});
+
+test("a response names a stored file", () => {
+  assert.deepEqual(Response.file("/ä 1%").headers, { "althing-file": "/%C3%A4%201%25" });
 });
 
 test("the path is decoded, and header names ignore case", () => {
@@ -41,6 +61,7 @@ test("a malformed body answers 400", () => {
   for (const [reader, options] of [
     ["text", { body: new Uint8Array([0xff]) }],
     ["json", { body: "{" }],
+    ["form", { body: "text=K%FCche" }],
     ["form", { headers: { "content-type": "multipart/form-data; boundary=x" } }],
   ]) {
     assert.equal(send((request) => request[reader](), options).status, 400, reader);

@@ -32,8 +32,8 @@ export interface Request {
 export interface ResponseOptions {
   /** 200 by default. */
   status?: number;
-  /** An array repeats the header. */
-  headers?: Record<string, string | string[]>;
+  /** An array of values, or several pairs of one name, repeat the header. */
+  headers?: Record<string, string | string[]> | Iterable<[string, string]>;
 }
 
 /** An HTTP response. */
@@ -43,6 +43,8 @@ export class Response {
   /** Pass any text that you insert through `escapeHtml`. */
   static html(html: string, options?: ResponseOptions): Response;
   static json(value: unknown, options?: ResponseOptions): Response;
+  /** The stored file at `path`, of any size. The node streams it, and serves ranges. */
+  static file(path: string, options?: Pick<ResponseOptions, "headers">): Response;
   /** With the default status, 303, the browser follows with a GET. */
   static redirect(url: string, status?: number): Response;
   readonly status: number;

@@ -54,7 +54,9 @@ class Requests(unittest.TestCase):
         host = MockHost()
         self.assertEqual(host.request(App, "PUT", "/json", json=[1]).body, b"[1]")
         self.assertEqual(host.request(App, "PUT", "/form", form={"name": "a &b"}).body, b"a &b")
-        for path, body in [("/text", b"\xff"), ("/json", b"{"), ("/form", b"other=1")]:
+        self.assertEqual(host.request(App, "PUT", "/json", body="\ufeff[1]".encode()).body, b"[1]")
+        malformed = [("/text", b"\xff"), ("/json", b"{"), ("/form", b"a=1"), ("/form", b"name=%FC")]
+        for path, body in malformed:
             self.assertEqual(host.request(App, "PUT", path, body=body).status, 400, path)
         multipart = {"content-type": "multipart/form-data"}
         refused = host.request(App, "PUT", "/form", headers=multipart, body=b"name=a")
@@ -69,6 +71,9 @@ class Requests(unittest.TestCase):
         self.assertEqual(MockHost().request(App, "GET", "/other").status, 404)
         self.assertRaises(TypeError, MockHost().request, App, "GET", "/wrong")
         self.assertRaises(ValueError, Response, status=70_000)
+
+    def test_a_response_names_a_stored_file(self) -> None:
+        self.assertEqual(Response.file("/ä 1%").headers, {"althing-file": "/%C3%A4%201%25"})
 
     def test_a_redirect_cannot_add_headers(self) -> None:
         self.assertEqual(Response.redirect("/ä%20?\r\n").headers, {"location": "/%C3%A4%20?%0D%0A"})

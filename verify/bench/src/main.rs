@@ -31,6 +31,7 @@
 //!   memory     g  memory, start, size
 //!   contracts  i  calls in each language, and image startup time
 //!   tables     R  an import vs. a hand-written one; migrations of two sizes
+//!   live       V  a thousand tabs that follow a query
 //!   cluster    j  three nodes: writes, reads, failover, catch-up
 //!   actors     k  messages to actors, in the sandbox, the machine and a node
 //!   drivers    l  plugins: memory, start, polls, reloads; readings into three nodes, and from a spoke
@@ -64,6 +65,7 @@ mod ingest;
 mod inside;
 mod jobs;
 mod keys;
+mod live;
 mod load;
 mod node;
 mod process;
@@ -135,6 +137,7 @@ const SECTIONS: &[(char, &str)] = &[
     ('z', "programs"),
     ('A', "apps"),
     ('R', "tables"),
+    ('V', "live"),
     ('T', "tiles"),
     ('L', "timeline"),
     ('W', "webdav"),
@@ -149,7 +152,7 @@ struct Args {
     /// The sections to run, by name or as letters like `abh`: aims (or its parts programs, apps,
     /// keys-3, keys-1, tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
     /// contracts, cluster, actors, drivers, watch, capsules, extensions, jobs, placement, backup,
-    /// tables, tiles, house, timeline, webdav [default: all]
+    /// tables, live, tiles, house, timeline, webdav [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Run at a tenth of the size; results are not comparable
@@ -356,6 +359,7 @@ fn run(args: &Args) -> Result<()> {
         ("s", backup::run),
         ("t", house::run),
         ("R", tables::run),
+        ("V", live::run),
         ("T", tiles::run),
         ("L", timeline::run),
         ("W", webdav::run),

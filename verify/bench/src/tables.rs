@@ -19,7 +19,7 @@ use std::{
 };
 use tokio::task::spawn_blocking;
 
-const EUROS: &str = include_str!("../../../docs/examples/booking/app.js");
+const EUROS: &str = include_str!("../../../docs/examples/booking/contract/app.js");
 const CENTS: &str = include_str!("../contracts/cents.js");
 const BY_HAND: &str = include_str!("../contracts/by-hand.js");
 

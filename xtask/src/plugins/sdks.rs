@@ -27,20 +27,29 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     run(biome.args(["lint", "--error-on-warnings"]).args(files("js", &["*.js", "*.ts"])?))?;
     lint_probes(checkers)?;
     lint_foreign_apps(checkers)?;
-    lint_bookings(checkers, scratch)?;
+    lint_applications(checkers, scratch)?;
     let bench = root().join("verify/bench");
     run(page_tool("biome", &bench)?.args(["lint", "--error-on-warnings", "peers", "contracts"]))
 }
 
-/// Checks the manual's booking rules, and the contract that is tested beside them.
-fn lint_bookings(checkers: &Path, scratch: &Path) -> Result<()> {
-    let example = root().join("docs/examples/booking");
-    let mut mypy = Command::new(checkers.join("mypy"));
-    mypy.args(["--strict", "--follow-imports=silent", "app.py", "--cache-dir"]);
-    mypy.arg(scratch.join("mypy-booking")).env("MYPYPATH", root().join("sdk/python"));
-    run(mypy.current_dir(&example))?;
-    run(Command::new(checkers.join("ruff")).args(["check", "--no-cache"]).current_dir(&example))?;
-    for dir in [example, root().join("crates/cli/tests/sdk/booking")] {
+/// Checks the manual's booking system, the other applications, and the script that their screens import.
+fn lint_applications(checkers: &Path, scratch: &Path) -> Result<()> {
+    for dir in ["docs/examples/booking-rules", "crates/cli/templates/app/python/contract"] {
+        let dir = root().join(dir);
+        let mut mypy = Command::new(checkers.join("mypy"));
+        mypy.args(["--strict", "--follow-imports=silent", "app.py", "--cache-dir"]);
+        mypy.arg(scratch.join("mypy-booking")).env("MYPYPATH", root().join("sdk/python"));
+        run(mypy.current_dir(&dir))?;
+        run(Command::new(checkers.join("ruff")).args(["check", "--no-cache"]).current_dir(&dir))?;
+    }
+    for dir in [
+        "docs/examples/booking",
+        "crates/cli/templates/app",
+        "crates/cli/tests/sdk/application",
+        "crates/cli/tests/sdk/booking",
+        "crates/features/apps/src",
+    ] {
+        let dir = root().join(dir);
         run(page_tool("biome", &dir)?.args(["lint", "--error-on-warnings", "."]))?;
     }
     Ok(())

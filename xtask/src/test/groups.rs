@@ -218,6 +218,7 @@ const PAGE: Step = tests("page", workspace::page)
         &[
             "dashboard",
             "crates/features/apps",
+            "docs/examples/booking",
             "docs/examples/shopping",
             "docs/guides/people/proxy.md",
         ],

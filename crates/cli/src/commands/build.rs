@@ -1,5 +1,6 @@
 //! `althing build`.
 
+mod application;
 pub(super) mod driver;
 
 use super::inspect::{self, Inspected};
@@ -17,7 +18,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Build a project: a package for `althing deploy`, an extension, a task, a plugin or a transform
+/// Build a project: an application, a program, an extension, a task, a plugin or a transform
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The package is DIR/build/NAME.wasm with its manifest NAME.toml. A plugin in Python becomes
@@ -56,7 +57,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         "language": project.language().name(), "component": built.component,
         "manifest": built.manifest, "inspection": inspected.document(),
     });
-    let mut text = shown(&built, &inspected);
+    let mut text = match project.manifest().is_application {
+        true => application::shown(&project, &built),
+        false => shown(&built, &inspected),
+    };
     if built.is_driver && inspected.is_accepted() {
         document["file"] = json!(built.component);
         document["permission"] = json!(permission);
@@ -148,6 +152,9 @@ pub(super) async fn build_into(project: &Project, tools: Tools, out: PathBuf) ->
         if project.manifest().extension_key.is_some() {
             check_extension(&project)?;
         }
+        if project.manifest().is_application {
+            return application::build(&project, &tools, &out);
+        }
         let built = project.build(&tools, &out)?;
         if built.is_extension {
             check_extension(&project)?;
@@ -169,7 +176,7 @@ fn attach_static_files(project: &Project, component: &Path) -> Result<()> {
     let http = read_manifest::<althing_extensions::Manifest>(&manifest)?.http;
     let Some(folder) = http.and_then(|http| http.files) else { return Ok(()) };
     let image = fs::read(component).map_err(|e| file_error(component, &e))?;
-    write_if_changed(component, &static_files::attach(image, component, &manifest, &folder)?)
+    write_if_changed(component, &static_files::attach(image, component, &manifest, &folder, None)?)
 }
 
 /// Runs `work` on the blocking thread pool.

@@ -2,6 +2,7 @@
 
 use super::{
     data_version::Replacement,
+    extension::{self, application, install::Choices},
     migration::{Activation, follow, follow_contract},
     prepare::prepare,
 };
@@ -18,13 +19,18 @@ use althing_sandbox::Kind;
 use serde::Serialize;
 use std::path::PathBuf;
 
-/// Upload, stage and activate a program
+/// Deploy an application, or upload, stage and activate a program
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
+An application's folder is built first. The command asks about its requests for grants, switches all
+its parts or none, and prints an address that signs you in. --grant, --yes, --set and --unset are
+for applications. `althing extension` lists, disables and rolls them back.
+
 The manifest names the program and says what it asks for; the default is FILE with the extension
 .toml, or else althing.toml next to it. Whoever deploys a program first owns it.
 
 Examples:
+  althing deploy booking
   althing deploy counter.wasm
   althing deploy target/tagger.wasm --manifest tagger/althing.toml --dry-run")]
 pub(crate) struct Deploy {
@@ -52,7 +58,8 @@ pub(crate) struct Upgrade {
 
 #[derive(Debug, clap::Args)]
 struct Files {
-    /// The component, a .wasm file
+    /// The component, a .wasm file; or the folder of an application
+    #[arg(default_value = ".")]
     file: PathBuf,
     /// The package's manifest
     #[arg(long, value_name = "FILE")]
@@ -65,6 +72,8 @@ struct Files {
     program: Option<String>,
     #[command(flatten)]
     how: How,
+    #[command(flatten)]
+    choices: Choices,
 }
 
 /// Options shared by `deploy` and `upgrade`.
@@ -79,7 +88,22 @@ struct How {
 }
 
 impl Files {
+    async fn deploy_application(self, context: &Context) -> Outcome {
+        let files = extension::Files {
+            manifest: self.manifest,
+            signature: self.signature,
+            name: self.program,
+        };
+        application::deploy(context, &self.file, files, &self.choices, self.how.dry_run).await
+    }
+
     fn package(&self) -> Result<Package> {
+        if self.choices.is_given() {
+            return Err(Error::invalid(format!(
+                "{}: is no application; leave out --grant, --yes, --set and --unset",
+                self.file.display()
+            )));
+        }
         let manifest = self.manifest.as_deref();
         let signature = self.signature.as_deref();
         Package::read(&self.file, manifest, self.program.as_deref(), signature)
@@ -129,6 +153,9 @@ impl Deployed {
 }
 
 pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
+    if application::is_application(&args.files.file)? {
+        return args.files.deploy_application(context).await;
+    }
     let package = args.files.package()?;
     let remote = context.remote().await?;
     let own = find(&remote, &package, args.files.how.dry_run).await?;
@@ -146,6 +173,9 @@ pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
 }
 
 pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
+    if application::is_application(&args.files.file)? {
+        return args.files.deploy_application(context).await;
+    }
     let package = args.files.package()?;
     let remote = context.remote().await?;
     let Some(own) = find(&remote, &package, args.files.how.dry_run).await? else {

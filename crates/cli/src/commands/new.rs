@@ -2,23 +2,41 @@
 
 use crate::{
     prelude::*,
-    template::{self, File, Kind},
+    template::{self, AppLanguage, File, Kind},
 };
 use althing_client::shell_word;
 use althing_packaging::Language;
 use althing_protocol::ProgramId;
 use std::path::{Path, PathBuf};
 
-/// Make a project; for most things in a house, choose an extension
+/// Make a project: an app for people, or an extension that reacts to the house
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Each project is ready to build, with tests and a README. To switch a device at a limit or a time,
 you need no program: see `althing automation`.
 
 Examples:
+  althing new app chores --lang js
   althing new extension shopping --lang js
   althing new driver cellar --lang python")]
 pub(crate) enum Command {
+    /// Let people share data on a live screen: a contract and its screen in one project
+    #[command(after_help = "\
+The new application is a list of chores. Its README says where an extension and tasks go.
+
+Examples:
+  althing new app chores --lang js
+  althing new app chores --lang rust --dir apps/chores")]
+    App {
+        /// Name of the application: a-z 0-9 -, a letter first
+        name: String,
+        /// Language of the contract
+        #[arg(long = "lang", value_name = "LANGUAGE", default_value = "js")]
+        language: AppLanguage,
+        /// Directory of the project; must be new or empty [default: NAME]
+        #[arg(long, value_name = "DIR")]
+        dir: Option<PathBuf>,
+    },
     /// React to readings, schedules or files; send notices and switch devices
     Extension(Extension),
     /// Read a sensor or drive a display
@@ -143,6 +161,7 @@ pub(crate) struct Project {
 
 pub(crate) fn run(context: &Context, command: Command) -> Outcome {
     match command {
+        Command::App { name, language, dir } => application(context, name, language, dir),
         Command::Contract(project) => make(context, Kind::Contract, project),
         Command::Actor(args) => actor(context, args),
         Command::Transform(project) => make(context, Kind::Transform, project),
@@ -174,6 +193,23 @@ pub(crate) fn extension(context: &Context, args: Extension) -> Outcome {
     write(context, Kind::Extension, &name, project, &files)
 }
 
+fn application(
+    context: &Context,
+    name: String,
+    language: AppLanguage,
+    dir: Option<PathBuf>,
+) -> Outcome {
+    let name = ProgramId::new(name)?;
+    let files = template::application(&name, language)?;
+    write(
+        context,
+        Kind::App,
+        &name,
+        Project { name: name.to_string(), language: language.of_sdk(), dir },
+        &files,
+    )
+}
+
 fn make(context: &Context, kind: Kind, args: Project) -> Outcome {
     let name = ProgramId::new(args.name.clone())?;
     let files = template::project(kind, &name, args.language)?;
@@ -200,6 +236,7 @@ fn write(
 fn next(kind: Kind, name: &ProgramId, language: Language, dir: &Path) -> String {
     let built = |usage: &str| format!("althing build\n  althing {usage} build/{name}.wasm");
     let (a_kind, steps) = match kind {
+        Kind::App => ("an application", "althing deploy".into()),
         Kind::Contract => ("a contract", built("deploy")),
         Kind::Actor => ("an actor", built("deploy")),
         Kind::Transform => ("a transform", built("transform FILE --image")),

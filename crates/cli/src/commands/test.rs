@@ -3,11 +3,13 @@
 use super::{
     build::{blocking, build, driver::script, here, out, tools},
     deploy::{State, deploy_package},
+    extension::install::{self, Choices},
 };
 use crate::{package::Package, prelude::*};
 use althing_client::Endpoint;
-use althing_packaging::{Built, Patience, Project};
-use althing_scenario::{Deployment, Report, Scenario, actors};
+use althing_extensions::Manifest;
+use althing_packaging::{Built, Patience, Project, read_manifest};
+use althing_scenario::{Deployment, Report, Scenario, Subject, actors};
 use std::path::{Path, PathBuf};
 
 /// Run a project's unit tests, and its scenarios in a temporary realm
@@ -17,14 +19,15 @@ Runs the unit tests of the project's language, builds the package, and runs each
 tests/*.toml, against a node in a temporary directory. For a step that fails, it shows what was
 expected, what happened, and what the program logged. The exit code is 1 when a test fails.
 Scenarios of actors are tests/*.yaml: see althing actor test --help. An extension, a task and a
-driver have only unit tests.
+driver have only unit tests. An application's scenario can also send requests, stub outside HTTP
+and advance the clock: see docs/guides/programs/applications.md.
 
 A scenario:
   signers = [\"ada\"]                     # names of keys; {ada} in any text is the public key
 
   [[step]]
   call = \"sign\"                         # or query = METHOD, or upgrade = true
-  as = \"ada\"                            # who signs the call
+  as = \"ada\"                            # who calls or asks
   args = { text = \"hello\" }
   expect = 1                            # all of the answer; contains = for a part of it
   events = [{ topic = \"guestbook.signed\" }]
@@ -60,7 +63,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     let unit = unit(&project).await?;
     let mut reports = Vec::new();
-    if unit.is_none() && !args.unit {
+    if unit.is_none() && !args.unit && project.manifest().is_application {
+        reports = play_application(context.out, &project, &scenarios).await?;
+    } else if unit.is_none() && !args.unit {
         let built = match project.is_script() {
             true => script(&project, out(&project)).await.map(|_| None)?,
             false => Some(build(&project).await?),
@@ -73,9 +78,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
                     let deploy = async |node: &Endpoint, wanted: Deployment<'_>| {
                         deploy(context.out, node, &package, wanted).await
                     };
-                    let id = &package.program;
-                    let out = out(&project);
-                    reports.push(althing_scenario::run(scenario, id, &out, deploy).await?);
+                    let subject = Subject::Contract(&package.program);
+                    reports.push(
+                        althing_scenario::run(scenario, subject, &out(&project), deploy).await?,
+                    );
                 }
                 reports.extend(play(package, of_actors).await?);
             }
@@ -91,6 +97,28 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     });
     context.out.show(&document, || shown(&project, unit.as_deref(), &reports))?;
     verdict(passed)
+}
+
+async fn play_application(
+    output: Output,
+    project: &Project,
+    scenarios: &[Scenario],
+) -> Result<Vec<Report>> {
+    let built = build(project).await?;
+    let Manifest { jobs, .. } = read_manifest(&built.manifest)?;
+    let subject = Subject::Application { name: &project.manifest().name, jobs: &jobs };
+    let deploy = async |node: &Endpoint, wanted: Deployment<'_>| {
+        let file = if let Deployment::Earlier(file) = wanted { file } else { &built.component };
+        install::file(&Remote::connect(node, output).await?, file, &Choices::allowing_all())
+            .await
+            .map(drop)
+    };
+    let mut reports = Vec::new();
+    for scenario in scenarios {
+        eprintln!("playing {}", here(&scenario.path));
+        reports.push(althing_scenario::run(scenario, subject, &out(project), deploy).await?);
+    }
+    Ok(reports)
 }
 
 async fn deploy(

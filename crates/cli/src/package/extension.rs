@@ -70,7 +70,7 @@ impl Package {
             && let Some(folder) = manifest.http.as_ref().and_then(|http| http.files.as_ref())
             && !has_static_files(&image)?
         {
-            image = static_files::attach(image, file, path, folder)?;
+            image = static_files::attach(image, file, path, folder, None)?;
             packed_folder = Some(path.with_file_name(folder));
         }
         let hash = Hash::of(&image);

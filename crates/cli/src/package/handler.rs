@@ -27,13 +27,14 @@ fn remedy(interface: &str) -> &'static str {
     let (name, version) = interface.split_once('@').unwrap_or((interface, ""));
     let is_spin = name.starts_with("spin:") || name.starts_with("fermyon:");
     if name.starts_with("wasi:keyvalue/") || (is_spin && name.ends_with("/key-value")) {
-        "use store, atomics or batch of wasi:keyvalue@0.2.0-draft"
+        "use store, atomics or batch of wasi:keyvalue@0.2.0-draft or -draft2"
     } else if name.starts_with("wasi:config/") || (is_spin && name.ends_with("/variables")) {
         "use wasi:config/store@0.2.0-rc.1"
     } else if is_spin {
         "build it for plain WASI 0.2, without Spin's SDK"
     } else if name.starts_with("wasi:") && version.starts_with("0.3.") {
-        "build it for WASI 0.2 instead of 0.3"
+        "build it for WASI 0.2 instead of 0.3: give `jco scaffold` the world builtin:wasi-proxy@0.2.x, and in Rust \
+         use the crate wstd in the place of Spin's SDK"
     } else if name.starts_with("wasi:") && version.starts_with("0.2.0-rc") {
         "build it for a released version of WASI 0.2"
     } else {
@@ -86,14 +87,14 @@ pub(crate) mod tests {
             (import "wasi:http/types@0.3.0" (instance (type (stream u8))))
             (import "wasi:io/poll@0.2.0" (instance))
             (import "spin:key-value/key-value@3.0.0" (instance))
-            (import "wasi:keyvalue/store@0.2.0-draft2" (instance))"#;
+            (import "wasi:keyvalue/watcher@0.2.0-draft2" (instance))"#;
         let refusals = refused(&component(imports, "wasi:http/handler@0.3.0"));
         let named: Vec<_> = refusals.iter().map(|line| line.split('`').nth(1).unwrap()).collect();
         let expected = [
             "wasi:http/handler@0.3.0",
             "wasi:http/types@0.3.0",
             "spin:key-value/key-value@3.0.0",
-            "wasi:keyvalue/store@0.2.0-draft2",
+            "wasi:keyvalue/watcher@0.2.0-draft2",
         ];
         assert_eq!(named, expected);
     }

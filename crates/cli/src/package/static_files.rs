@@ -11,19 +11,31 @@ use std::{
 use walkdir::WalkDir;
 
 /// Returns `image`, the content of the file `component`, with the files of `folder`. That is relative to the file
-/// `manifest`.
+/// `manifest`. With `scripts`, each TypeScript file is replaced by its JavaScript from there.
 pub(crate) fn attach(
     image: Vec<u8>,
     component: &Path,
     manifest: &Path,
     folder: &str,
+    scripts: Option<&Path>,
 ) -> Result<Vec<u8>> {
     let root = locate(manifest, folder)?;
     // Each build would contain the one before it, and the compiler's files.
     if component.canonicalize().is_ok_and(|component| component.starts_with(&root)) {
         return Err(refused(&root, "contains the component; give the files a folder of their own"));
     }
-    StaticFiles::attach(image, &read(&root)?).map_err(|error| error.at(root.display()))
+    let mut files = read(&root)?;
+    if let Some(scripts) = scripts {
+        let sources =
+            files.extract_if(.., |name, _| name.ends_with(".ts") && !name.ends_with(".d.ts"));
+        for name in
+            Vec::from_iter(sources.map(|(name, _)| format!("{}.js", name.trim_end_matches(".ts"))))
+        {
+            let script = file_head(&scripts.join(&name), StaticFiles::BYTES_MAX)?;
+            files.insert(name, script);
+        }
+    }
+    StaticFiles::attach(image, &files).map_err(|error| error.at(root.display()))
 }
 
 /// Returns the real path of `folder`.
@@ -132,7 +144,7 @@ mod tests {
     fn refusal(project: &TempDir, folder: &str) -> String {
         let component = project.path().join("build/x.wasm");
         let manifest = project.path().join("althing.toml");
-        attach(standard(), &component, &manifest, folder).unwrap_err().message
+        attach(standard(), &component, &manifest, folder, None).unwrap_err().message
     }
 
     #[test]

@@ -1,10 +1,10 @@
-//! Tests a node that was offline until the others truncated the entries it needs.
+//! Tests a node that was offline while the others went on.
 
 use althing_client::{Client, Options};
-use althing_harness::Cluster;
+use althing_harness::{Cluster, HTTP_PORT, Machine, web::WebClient};
 use althing_protocol::{limits::CHECKPOINT_INTERVAL, sys};
 use althing_testing::until;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// Performs `count` writes, one log entry each.
 async fn write(client: Client, count: u64) {
@@ -59,4 +59,20 @@ async fn long_offline_node_catches_up_from_a_snapshot() {
     cluster.machines[away].user.says(&["kv", "put", "/after", "1"]);
     cluster.machines[leader].start().await;
     cluster.agree().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_cannot_catch_up_does_not_call_a_new_token_invalid() {
+    let mut cluster = Cluster::of(3).await;
+    cluster.machines[2].terminate();
+    let made = cluster.machines[0].user.json(&["token", "new", "ada", "--role", "household"]);
+    cluster.machines[..2].iter_mut().for_each(Machine::kill);
+    cluster.machines[2].start().await;
+
+    let node = WebClient::of((cluster.machines[2].address, HTTP_PORT).into());
+    let ada = node.with("authorization", &format!("Bearer {}", made["token"].as_str().unwrap()));
+    let ping = || ada.send_json("POST /v1/call/query:node.ping.v1", &json!({})).status;
+    assert_eq!(ping(), 503);
+    cluster.machines[0].start().await;
+    until("it knows the token", async || ping() == 200).await;
 }

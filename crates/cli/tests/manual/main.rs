@@ -82,6 +82,7 @@ pages! {
     api: "docs/reference/api.md",
     configuration: "docs/reference/configuration.md",
     tutorial: "docs/tutorial/README.md",
+    booking: "docs/tutorial/booking.md",
     shopping_list: "docs/tutorial/shopping-list.md",
 }
 
@@ -106,4 +107,17 @@ fn shopping_list_is_shown_in_full_and_has_under_60_lines() {
     assert!(lines < 60, "{lines} lines");
     let screen = read("docs/examples/shopping/screen.js");
     assert!(page.contains(&screen), "screen.js: differs from the tutorial");
+}
+
+#[test]
+fn booking_system_has_at_most_200_lines_without_its_tests() {
+    let files = [
+        "althing.toml",
+        "contract/app.js",
+        "extension/app.js",
+        "screen/index.html",
+        "screen/screen.js",
+    ];
+    let sources = files.map(|name| read(&format!("docs/examples/booking/{name}"))).concat();
+    assert!(sources.lines().count() <= 200, "{} lines", sources.lines().count());
 }

@@ -1,9 +1,10 @@
 //! Tests the extension SDK: types, client, mock, template and packaged crate.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
+mod application;
 mod behaviour;
 mod booking;
-#[path = "../../../../docs/examples/booking/lib.rs"]
+#[path = "../../../../docs/examples/booking-rules/lib.rs"]
 mod booking_example;
 mod client;
 mod generator;
@@ -12,9 +13,11 @@ mod packed;
 mod pinboard;
 #[path = "tourist/lib.rs"]
 mod tourist;
-// Including the template here tests and lints it without a separate build.
+// Including a template here tests and lints it without a separate build.
 #[path = "../../templates/extension/rust/src/lib.rs"]
 mod template;
+#[path = "../../templates/app/rust/contract/src/lib.rs"]
+mod template_of_app;
 mod web;
 #[path = "../../templates/web/rust/src/lib.rs"]
 mod web_template;

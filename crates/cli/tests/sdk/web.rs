@@ -50,11 +50,13 @@ fn the_sender_is_either_a_visitor_or_a_webhook() {
 #[test]
 fn only_the_senders_mistakes_answer_400() {
     assert_eq!(send(post("/json", b"[ 1 ]")).body(), b"[1]");
+    assert_eq!(send(post("/json", b"\xef\xbb\xbf[1]")).body(), b"[1]");
     assert_eq!(send(post("/form", b"name=a+%26b")).body(), b"a &b");
     for request in [
         post("/text", b"\xff"),
         post("/json", b"{}"),
         post("/form", b"other=1"),
+        post("/form", b"name=K%FCche"),
         post("/form", b"name=a").with_header("content-type", "multipart/form-data"),
     ] {
         assert_eq!(send(request.clone()).status(), 400, "{request:?}");
@@ -67,6 +69,7 @@ fn text_stays_text_in_responses() {
     assert_eq!(escape_html("<&\"'>"), "&lt;&amp;&quot;&#39;&gt;");
     let redirect = Response::redirect("/ä%20?\r\n");
     assert_eq!(redirect.headers().get("location"), Some("/%C3%A4%20?%0D%0A"));
+    assert_eq!(Response::file("/ä 1%").headers().get("althing-file"), Some("/%C3%A4%201%25"));
 }
 
 #[test]

@@ -359,7 +359,7 @@ impl<'a> EntryRun<'a> {
         run: impl FnOnce(&mut Call<'_>) -> Result<Vec<u8>, Fault>,
     ) -> Result<Ran, Halt> {
         let mut fuel = 0;
-        let Work { scope, events, logs, nested, trace } = &mut work;
+        let Work { scope, events, logs, nested, trace, .. } = &mut work;
         let (contracts, prepared) = (&self.machine.contracts, self.prepared);
         let guests = Guests { contracts, logs, nested, trace, fuel: &mut fuel, prepared };
         let result = run(&mut Call { scope, context, events, program, guests });

@@ -43,7 +43,7 @@ pub fn check_genesis(bytes: &[u8]) -> Result<v1::Genesis> {
             limits::GRANTS_MAX / 2
         )));
     }
-    genesis.grants.iter().try_for_each(grants::check_grant)?;
+    genesis.grants.iter().try_for_each(|grant| grants::check_grant(grant, genesis.semantics))?;
     Ok(genesis)
 }
 

@@ -17,7 +17,11 @@ use crate::{
     cached::{self, Versions},
     keyspace,
 };
-use althing_protocol::{Cause, Error, ProgramId, PublicKey, RequiredGrant, Result, limits, v1};
+use althing_protocol::{
+    ACTOR, Cause, Error, ProgramId, PublicKey, RequiredGrant, Result, SYS,
+    grant::{APP, visit_grant, visitors_of},
+    limits, v1,
+};
 use althing_state::{Key, Page, Range, Scope, StateError, Value, View, decode_semantics};
 use imbl::OrdMap;
 use prost::Message;
@@ -25,6 +29,9 @@ use std::{collections::BTreeSet, fmt, sync::Arc};
 
 /// The key of the table's version, which changes with every grant, revocation, role, device and switch.
 const VERSION: &[u8] = b"grants";
+
+/// The first semantics with the subject `visitor:APP`.
+const VISITORS_SINCE: u32 = 4;
 
 /// Maximum path length shown in an error. Long enough for any actor id.
 const PATH_BYTES_SHOWN: usize = limits::ACTOR_ID_BYTES_MAX;
@@ -125,6 +132,8 @@ pub struct GrantTable {
     by_key: OrdMap<PublicKey, Holdings>,
     by_role: OrdMap<String, Holdings>,
     by_program: OrdMap<String, Holdings>,
+    /// What the visitors of each app may do with its contract.
+    by_app: OrdMap<String, Holdings>,
     to_any: Holdings,
     exclusive: Holdings,
     roles: OrdMap<PublicKey, Arc<BTreeSet<String>>>,
@@ -175,6 +184,7 @@ impl GrantTable {
                     key.parse().ok().and_then(|key: PublicKey| self.by_key.remove(&key))
                 }
                 Some(("role", role)) => self.by_role.remove(role),
+                Some(("visitor", app)) => self.by_app.remove(app),
                 Some((_, id)) => self.by_program.remove(id),
                 None => None,
             };
@@ -206,6 +216,7 @@ impl GrantTable {
             }
             Some(("role", role)) => self.by_role.entry(role.to_owned()).or_default(),
             Some(("program", id)) => self.by_program.entry(id.to_owned()).or_default(),
+            Some(("visitor", app)) => self.by_app.entry(app.to_owned()).or_default(),
             None if subject == "any" => &mut self.to_any,
             _ => return Err(malformed()),
         })
@@ -281,17 +292,38 @@ impl GrantTable {
         need: &RequiredGrant,
         now_us: u64,
     ) -> std::result::Result<&Held, bool> {
-        let floor = self.reserving(need, now_us).map(|held| held.grant.prefix.len()).max();
+        let floor = self.floor(need, now_us);
         self.grants_of(subject)
+            .chain(each(self.as_visitor(subject, &need.program, now_us)))
             .filter(|held| held.reaches(need, now_us))
             .filter(|held| held.grant.prefix.len() >= floor.unwrap_or(0))
             .max_by_key(|held| held.grant.prefix.len())
             .ok_or(floor.is_some())
     }
 
+    /// The grants of the visitors of `app`, if it has any and `subject` is among them.
+    fn as_visitor(&self, subject: Subject<'_>, app: &str, now_us: u64) -> Option<&Holdings> {
+        let Subject::Key(key) = subject else { return None };
+        self.by_app.get(app).filter(|_| self.may_visit(key, app, now_us))
+    }
+
+    /// Whether `key` may open `app`. A grant to `any` does not count, since it would let in the guests of shared links.
+    pub fn may_visit(&self, key: &PublicKey, app: &str, now_us: u64) -> bool {
+        let need = visit_grant(app);
+        let floor = self.floor(&need, now_us);
+        self.grants_of(Subject::Key(key))
+            .filter(|held| held.grant.subject != "any" && held.reaches(&need, now_us))
+            .any(|held| held.grant.prefix.len() >= floor.unwrap_or(0))
+    }
+
     /// Whether an exclusive grant reserves `need` at time `now_us`.
     pub fn is_reserved(&self, need: &RequiredGrant, now_us: u64) -> bool {
         self.reserving(need, now_us).next().is_some()
+    }
+
+    /// The length of the longest prefix that is reserved for `need`.
+    fn floor(&self, need: &RequiredGrant, now_us: u64) -> Option<usize> {
+        self.reserving(need, now_us).map(|held| held.grant.prefix.len()).max()
     }
 
     fn reserving(&self, need: &RequiredGrant, now_us: u64) -> impl Iterator<Item = &Held> {
@@ -333,7 +365,7 @@ impl GrantTable {
 
     /// Whether some key holds a permanent grant of `sys/grant`, directly or through a role, and has a device to use it.
     pub(crate) fn has_grantor(&self) -> bool {
-        let need = RequiredGrant::new(althing_protocol::SYS, "grant");
+        let need = RequiredGrant::new(SYS, "grant");
         let lasting = |held: &Arc<Held>| held.grant.expires_us == 0 && held.grant.covers(&need);
         let is_held = |role: &str| {
             self.roles.iter().any(|(key, roles)| roles.contains(role) && self.can_sign(key))
@@ -379,8 +411,13 @@ fn start(path: &[u8]) -> String {
 }
 
 /// Checks a grant before it enters the table.
-pub(crate) fn check_grant(grant: &v1::Grant) -> Result<()> {
-    check_subject(&grant.subject)?;
+pub(crate) fn check_grant(grant: &v1::Grant, semantics: u32) -> Result<()> {
+    let is_for_visitors = semantics >= VISITORS_SINCE
+        && grant.subject == visitors_of(&grant.program)
+        && ![SYS, ACTOR, APP, "*"].contains(&grant.program.as_str());
+    if !is_for_visitors {
+        check_subject(&grant.subject)?;
+    }
     if grant.program != "*" {
         ProgramId::new(grant.program.as_str())?;
     }

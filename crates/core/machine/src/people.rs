@@ -49,9 +49,9 @@ impl Native for People {
         4
     }
 
-    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
+    fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
         if let Args::AddDevice(args) = Args::decode(method, args)? {
-            check(&args)?;
+            check(&args, semantics)?;
         }
         Ok(Vec::new())
     }
@@ -69,7 +69,7 @@ impl Native for People {
     }
 }
 
-fn check(args: &v1::DeviceAdd) -> Result<()> {
+fn check(args: &v1::DeviceAdd, semantics: u32) -> Result<()> {
     key_in(&args.person)?;
     check_name("name of the device", &args.name)?;
     check_size("limits of the device", args.limits.len(), "grants", limits::DEVICE_LIMITS_MAX)?;
@@ -79,7 +79,7 @@ fn check(args: &v1::DeviceAdd) -> Result<()> {
                 "limit of the device: has only a program, methods and a prefix",
             ));
         }
-        grants::check_grant(&v1::Grant { subject: "any".into(), ..limit.clone() })?;
+        grants::check_grant(&v1::Grant { subject: "any".into(), ..limit.clone() }, semantics)?;
     }
     args.check_proof()
 }

@@ -1,7 +1,7 @@
 //! Read-only queries on a view.
 
 use crate::{
-    Context, Fault, Halt, LogLine, Machine, actor,
+    Consulted, Context, Fault, Halt, LogLine, Machine, actor,
     grants::{self, Read, split_role},
     keyspace, programs, sessions,
     sessions::Session,
@@ -24,6 +24,8 @@ pub struct Queried {
     pub fuel: u64,
     /// Its log output. After an error, this includes the traceback.
     pub lines: Vec<LogLine>,
+    /// What the output depends on.
+    pub consulted: Consulted,
 }
 
 impl Machine {
@@ -98,7 +100,8 @@ impl Machine {
         let (work, finished) =
             self.contracts.query(view, context, program, method, args, deadline)?;
         let lines = work.logs.into_lines(index, program);
-        Ok(Queried { output: finished.output, fuel: finished.fuel_used, lines })
+        let consulted = work.consulted.unwrap_or_default();
+        Ok(Queried { output: finished.output, fuel: finished.fuel_used, lines, consulted })
     }
 
     /// The record of a program, if the program exists.

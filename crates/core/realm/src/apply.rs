@@ -14,6 +14,7 @@ use crate::{
     note,
     realm::Core,
     replica::{Outcomes, Work, position},
+    sources::LastChanges,
 };
 use ahead::{Ahead, Run};
 use althing_log::{Committed, Halt, SnapshotFile};
@@ -59,6 +60,7 @@ impl Shared {
             unflushed_since: None,
             members_changed: false,
             ahead: None,
+            last_changes: LastChanges::default(),
         }))))
     }
 }
@@ -112,6 +114,7 @@ struct Applier {
     /// Whether the membership may have changed since the last `publish`.
     members_changed: bool,
     ahead: Option<Ahead>,
+    last_changes: LastChanges,
 }
 
 impl Applier {
@@ -172,6 +175,8 @@ impl Applier {
         self.unflushed_since = None;
         self.core.clock.saw(header.applied.timestamp_us);
         self.core.progress.publish(at);
+        self.last_changes.note_replaced(at);
+        self.core.execution.followed.announce(&self.last_changes);
         self.core.cluster.members_changed.send_replace(());
         self.prepare_images(at)
     }
@@ -202,6 +207,7 @@ impl Applier {
         let newest = self.tip.applied().index;
         self.tip.publish();
         self.core.progress.publish(newest);
+        self.core.execution.followed.announce(&self.last_changes);
         if std::mem::take(&mut self.members_changed) {
             self.core.cluster.members_changed.send_replace(());
         }
@@ -259,6 +265,7 @@ impl Applier {
         // A light observer does not execute entries, so it has no grants to record.
         let has_note = is_signed && self.core.observer.light().is_none();
         let note = has_note.then(|| note::encode(&ran.granted));
+        self.last_changes.note(committed.index, &ran.writes);
         self.tip.merge(ran.writes);
         self.tip.record_noted(committed.index, result, note);
         // Observers never move dropped records to the trash, so they would accumulate for ever.

@@ -1,14 +1,14 @@
 //! Resources for running guests: images, file contents, logs and query threads.
 
 use crate::{
-    Guests, halt::outcome, images::NodeImages, logs::Logs, queries::Queries, supply::NodeContents,
-    unfit::Unfit,
+    Guests, halt::outcome, images::NodeImages, logs::Logs, queries::Queries, sources::Followed,
+    supply::NodeContents, unfit::Unfit,
 };
 use althing_machine::{Machine, Queried};
 use althing_protocol::{PublicKey, Result};
 use althing_sandbox::Deadline;
 use althing_state::View;
-use std::sync::Arc;
+use std::{mem, sync::Arc};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Guest execution resources. Handles waits for images and for capsules uniformly.
@@ -19,6 +19,7 @@ pub(crate) struct Execution {
     pub(crate) query_logs: Logs,
     pub(crate) contents: Arc<NodeContents>,
     pub(crate) queries: Queries,
+    pub(crate) followed: Followed,
     replays: Arc<Semaphore>,
 }
 
@@ -29,8 +30,16 @@ impl Execution {
         deadline_ms: u64,
     ) -> Self {
         let queries = Queries::new(images.engine.query_instances_max(), deadline_ms);
-        let (logs, query_logs) = Default::default();
-        Self { images, logs, query_logs, contents, queries, replays: Semaphore::new(1).into() }
+        let (logs, query_logs, followed) = Default::default();
+        Self {
+            images,
+            logs,
+            query_logs,
+            contents,
+            queries,
+            followed,
+            replays: Semaphore::new(1).into(),
+        }
     }
 
     /// Returns the image or capsule that is blocking the apply thread, if any.
@@ -53,7 +62,7 @@ impl Execution {
         Arc::clone(&self.replays).try_acquire_owned().ok()
     }
 
-    /// Runs a query on the calling thread. Returns the answer and the fuel used.
+    /// Runs a query on the calling thread. Its lines go to the logs.
     pub(crate) fn query(
         &self,
         machine: &Machine,
@@ -62,12 +71,12 @@ impl Execution {
         (program, method): (&str, &str),
         args: &[u8],
         deadline: Deadline,
-    ) -> Result<(Vec<u8>, u64)> {
+    ) -> Result<Queried> {
         let asked = machine.query(view, caller, program, method, args, deadline);
-        let Queried { output, fuel, lines } = asked.map_err(outcome)?;
-        self.query_logs.extend(lines.clone());
-        self.logs.extend(lines);
-        Ok((output?, fuel))
+        let mut queried = asked.map_err(outcome)?;
+        self.query_logs.extend(queried.lines.clone());
+        self.logs.extend(mem::take(&mut queried.lines));
+        Ok(queried)
     }
 
     pub(crate) fn status(&self) -> Guests {

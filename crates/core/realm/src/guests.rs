@@ -1,7 +1,9 @@
 //! Node-internal access to programs, for operations, mounts and placement. Grants are not checked. Non-`async`
 //! functions may block.
 
-use crate::{ImageStatus, LoggedLine, Realm, blocking_with, cluster::distribute, halt::internal};
+use crate::{
+    ImageStatus, LoggedLine, Queried, Realm, blocking_with, cluster::distribute, halt::internal,
+};
 use althing_protocol::{Hash, PublicKey, Result, v1};
 use althing_sandbox::{Deadline, Image};
 use althing_state::View;
@@ -92,8 +94,7 @@ impl Realm {
         futures::executor::block_on(query)
     }
 
-    /// Runs the contract query `method` as `caller`, returning the output and the fuel used. Must be called within
-    /// [`run_guest`](Self::run_guest).
+    /// Runs the contract query `method` as `caller`. Must be called within [`run_guest`](Self::run_guest).
     pub fn query_as(
         &self,
         view: View,
@@ -101,7 +102,7 @@ impl Realm {
         method: (&str, &str),
         args: &[u8],
         deadline: Deadline,
-    ) -> Result<(Vec<u8>, u64)> {
+    ) -> Result<Queried> {
         self.core.execution.query(&self.core.machine, view, caller, method, args, deadline)
     }
 
@@ -118,7 +119,7 @@ impl Realm {
         let args = args.to_vec();
         self.run_guest(move |deadline| {
             let method = (program.as_str(), method.as_str());
-            Ok(core.execution.query(&core.machine, view, node, method, &args, deadline)?.0)
+            core.execution.query(&core.machine, view, node, method, &args, deadline)?.output
         })
     }
 }

@@ -59,6 +59,7 @@ mod replica;
 mod rest;
 mod send_sync;
 mod snapshot;
+mod sources;
 mod start;
 mod status;
 mod supply;
@@ -74,7 +75,7 @@ mod verified;
 mod verify;
 
 pub use althing_blobs::Owner as BlobOwner;
-pub use althing_machine::GrantTable;
+pub use althing_machine::{Consulted, Due, GrantTable, Queried};
 pub use althing_protocol::RequiredGrant;
 pub use althing_sandbox::{Backend, Reservation};
 pub use althing_state::View;

@@ -7,6 +7,7 @@ use crate::{Realm, blocking_with, images::NodeImages};
 use althing_blobs::{BlobError, Blobs, Chunk};
 use althing_operations::{blob, text};
 use althing_protocol::{Hash, Result};
+use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
@@ -48,6 +49,15 @@ impl Realm {
     pub async fn put_blob(&self, input: blob::PutInput) -> Result<blob::Progress> {
         self.core.disk.check(&self.core.cluster)?;
         blocking_with(self.blobs(), move |blobs| receive(blobs, &input)).await
+    }
+
+    /// Stores a whole image on this node, and returns its hash.
+    ///
+    /// # Errors
+    /// When the disk is nearly full.
+    pub async fn put_image(&self, bytes: Bytes) -> Result<Hash> {
+        self.core.disk.check(&self.core.cluster)?;
+        blocking_with(self.blobs(), move |blobs| Ok(blobs.put(&bytes)?)).await
     }
 
     /// Returns a blob's upload progress. Reads from disk.

@@ -101,6 +101,9 @@ pub trait Host: Any + Send {
     /// The caller, the time and the other context of this call.
     fn context(&self) -> &CallContext;
 
+    /// Notes that the guest reads the caller or the author of its context.
+    fn note_asks_who(&mut self) {}
+
     /// Emits an event.
     fn emit(&mut self, _topic: &str, _data: &[u8]) -> HostResult<()> {
         not_offered()

@@ -27,6 +27,7 @@ pub struct Apps {
     pub(crate) node: NodeContext,
     pub(crate) address: Arc<Address>,
     pub(crate) extensions: Arc<Extensions>,
+    pub(crate) keyring: Arc<Keyring>,
     pub(crate) site: Site,
     pub(crate) sessions: Sessions,
     pub(crate) hooks: Hooks,
@@ -50,6 +51,7 @@ impl Apps {
             checks: Semaphore::new(CHECKS_MAX),
             address: Arc::clone(address),
             extensions: Arc::clone(extensions),
+            keyring: Arc::clone(keyring),
             node,
             site,
         })

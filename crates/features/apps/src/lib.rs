@@ -6,11 +6,16 @@
 //!   /hooks/NAME/SECRET/PATH ──> hook/    secret, listed paths ──────────┘
 //! ```
 //!
+//! `visit/routes` passes a screen's calls and files to the node's [`Gateway`] instead, and `devices` has the keys that
+//! sign those calls.
+//!
 //! Out of scope: listeners, tokens, certificates, and running the app.
 
 pub mod api;
 mod apps;
 mod cache;
+mod devices;
+mod gateway;
 mod hook;
 mod hosts;
 mod operations;
@@ -18,9 +23,10 @@ mod relay;
 mod visit;
 
 pub use apps::Apps;
+pub use gateway::{ContractRoute, Gateway};
 pub use hook::{HOOKS, Transport, store::PREFIX as HOOK_RECORDS};
 pub use hosts::{AppHost, ConfiguredName, Site};
-pub use visit::{Tokens, error_page};
+pub use visit::error_page;
 
 /// The limits on sign-ins and webhooks.
 pub mod limits {

@@ -97,6 +97,9 @@ async fn open(apps: Arc<Apps>, context: Context, input: AppOpenInput) -> Result<
     if !may_visit(&apps.node.realm, &context.caller.key, &app.name)? {
         return Err(not_invited(&app.name));
     }
+    if app.has_contract {
+        apps.provide_device(&context, &app).await?;
+    }
     // A new app needs its certificate before the browser arrives.
     apps.announce();
     let directory = apps.address.refresh().await?;

@@ -1,7 +1,7 @@
 //! Passes an admitted request to its app, and breaks it off if the sender loses access.
 
 use crate::limits::RECHECK_INTERVAL;
-use althing_extensions::{Extensions, HttpBody, Sender};
+use althing_extensions::{Extensions, Sender};
 use althing_protocol::{BEARER_PREFIX, Error, Result};
 use axum::BoxError;
 use axum::body::{Body, Bytes};
@@ -26,20 +26,27 @@ pub(crate) trait Access: Send + Sync {
 }
 
 /// Runs `request`, which has an absolute URI.
-pub(crate) async fn relay(
+pub(crate) async fn ask_app(
     extensions: &Arc<Extensions>,
     app: &str,
     sender: Sender,
-    access: Arc<dyn Access>,
     mut request: Request,
-) -> Result<Response> {
-    access.check()?;
+) -> Response {
     remove_tokens(request.headers_mut());
     let request = request.map(|body| body.map_err(axum::Error::into_inner).boxed_unsync());
+    extensions.serve(app, sender, request).await.map(Body::new)
+}
+
+/// Waits for `response`, and passes on its body, for as long as `access` lasts.
+pub(crate) async fn relay(
+    access: Arc<dyn Access>,
+    response: impl Future<Output = Result<Response>>,
+) -> Result<Response> {
+    access.check()?;
     let mut lost = until_lost(Arc::clone(&access)).boxed();
     let response = tokio::select! {
         biased;
-        response = extensions.serve(app, sender, request) => response,
+        response = response => response?,
         error = &mut lost => return Err(error),
     };
     access.check()?;
@@ -87,7 +94,7 @@ async fn until_lost(access: Arc<dyn Access>) -> Error {
 
 /// A response body that fails once its reader has lost access.
 struct Guarded {
-    body: HttpBody,
+    body: Body,
     access: Arc<dyn Access>,
     /// `None` after it has completed.
     lost: Option<BoxFuture<'static, Error>>,
@@ -111,7 +118,7 @@ impl StreamingBody for Guarded {
             // Trailers would bypass the rules for headers.
             Some(Ok(frame)) if frame.is_trailers() => None,
             Some(Ok(frame)) => Some(this.access.check().map(|()| frame).map_err(BoxError::from)),
-            end => end,
+            end => end.map(|failed| failed.map_err(axum::Error::into_inner)),
         })
     }
 
@@ -169,7 +176,7 @@ pub(crate) mod tests {
         let event = || Ok::<_, BoxError>(Frame::data(Bytes::from_static(b"event")));
         let frames = stream::repeat_with(event).take(count).chain(stream::pending());
         let lost = Some(until_lost(Arc::clone(&access)).boxed());
-        Guarded { body: StreamBody::new(frames).boxed_unsync(), access, lost }
+        Guarded { body: Body::new(StreamBody::new(frames)), access, lost }
     }
 
     #[tokio::test]

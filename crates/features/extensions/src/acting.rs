@@ -29,7 +29,7 @@ pub(crate) fn denial(version: &Version, need: &RequiredGrant) -> Error {
     let name = &version.manifest.name;
     let path = String::from_utf8_lossy(&need.path);
     let path = attached::split(&path).map_or(&*path, |(entry, _)| entry);
-    let asked = version.permits().find(|permit| permit.covers(need));
+    let asked = version.permits().find(|permit| !permit.for_contract && permit.covers(need));
     let at = if path.is_empty() { String::new() } else { format!(" at {path:?}") };
     // Shell-quote these guest-controlled strings, since the user will paste the command.
     let method = shell_word(&format!("{}/{}", need.program, need.method));

@@ -1,7 +1,7 @@
 //! A compiled version of an extension. It outlives its instances.
 
 use crate::{
-    Extensions, Limits, Manifest, StaticFiles,
+    Extensions, Limits, Manifest, Parts, StaticFiles,
     flood::FloodGuard,
     gate::{self, Gate},
     http::link::{self as app, AppProgram},
@@ -84,13 +84,8 @@ impl Code {
         record: &Record,
         version: &Version,
     ) -> Result<(Arc<Self>, StaticFiles)> {
-        let path = version.component_path();
         let turn = extensions.turn_to_compile().await?;
-        let body = extensions.capsules.kept(&path, Freshness::Local).await?;
-        let body = body.ok_or_else(|| {
-            Error::not_found(format!("component {path}: is gone; install the extension again"))
-        })?;
-        let bytes = collect("component", body, IMAGE_BYTES_MAX).await?;
+        let bytes = extensions.package(version).await?;
         let Manifest { name, limits, .. } = &version.manifest;
         let realm = extensions.realm().id().to_string();
         let member = extensions.realm().me();
@@ -125,6 +120,15 @@ impl Code {
 }
 
 impl Extensions {
+    /// Reads the stored package of `version`.
+    pub(crate) async fn package(&self, version: &Version) -> Result<Vec<u8>> {
+        let path = version.component_path();
+        let body = self.capsules.kept(&path, Freshness::Local).await?.ok_or_else(|| {
+            Error::not_found(format!("component {path}: is gone; install the extension again"))
+        })?;
+        collect("component", body, IMAGE_BYTES_MAX).await
+    }
+
     /// Acquires a compile permit. This bounds memory use when a node starts all its extensions at once.
     pub(crate) async fn turn_to_compile(&self) -> Result<OwnedSemaphorePermit> {
         let turn = Arc::clone(&self.compiling).acquire_owned().await;
@@ -136,7 +140,7 @@ impl Extensions {
         &self,
         turn: OwnedSemaphorePermit,
         manifest: &Manifest,
-        bytes: Vec<u8>,
+        mut bytes: Vec<u8>,
     ) -> Result<(Compiled, StaticFiles)> {
         let dir = self.cache_dir.clone();
         let engine =
@@ -145,7 +149,8 @@ impl Extensions {
         let is_app = manifest.http.is_some();
         let linked = blocking(move || {
             let _turn = turn;
-            // Without the files, the cache still has the code after one of them was edited.
+            // Without the files and the other parts, the cache still has the code after one of them was edited.
+            Parts::detach(&mut bytes)?;
             let (bytes, files) = StaticFiles::detach(bytes)?;
             let compiled = if is_app {
                 let program = app::link(&engine, &bytes).map_err(|error| error.at("component"))?;
@@ -156,6 +161,15 @@ impl Extensions {
             Ok((compiled, files))
         });
         let (compiled, files) = linked.await?;
+        // The visitors of an application may need nothing but its files and its contract.
+        if manifest.contract.is_none()
+            && matches!(&compiled, Compiled::App(app) if !app.has_handler())
+        {
+            return Err(Error::invalid(
+                "component: exports neither wasi:http/incoming-handler@0.2 nor althing:extension/requests; \
+                 add a handler for requests, or remove [http] from the manifest",
+            ));
+        }
         let takes_events = match &compiled {
             Compiled::Plain(program) => program.on_event.is_some(),
             Compiled::App(program) => program.on_event.is_some(),
@@ -163,7 +177,7 @@ impl Extensions {
         if manifest.has_events() && !takes_events {
             return Err(Error::invalid(
                 "extension: does not export on-event (plugin_on_event in a core module); add it, or remove \
-                 `events`, `topics`, `readings` and `schedules` from the manifest",
+                 `events`, `topics`, `readings`, `schedules` and `jobs` from the manifest",
             ));
         }
         Ok((compiled, files))

@@ -2,14 +2,13 @@
 //!
 //! These are allowlists, so a method added to `sys` later is denied by default.
 
-use crate::http::{
-    keyvalue::layout,
-    visitors::{APP, VISIT},
-};
+use crate::http::keyvalue::layout;
 use althing_capsules::path::{RESERVED, SCRATCH};
 use althing_outbound::http::place;
 use althing_protocol::{
-    ACTOR, Error, RequiredGrant, Result, SYS, capsules, decode, is_prefix, jobs, v1,
+    ACTOR, Error, RequiredGrant, Result, SYS, capsules, decode,
+    grant::{APP, VISIT},
+    is_prefix, jobs, v1,
 };
 use v1::op::Op;
 

@@ -14,12 +14,14 @@
 //!   flood, health       limits on notices and messages; whether a device may rely on an extension
 //!   raw                 a core module in place of a component, between instance and gate
 //!   http/               apps: a fresh instance for each request, on any member
+//!   application/        the contract and the tasks that an app may bring, and that change with it
 //! ```
 //!
 //! Out of scope: specific operations, listeners and tokens.
 
 mod acting;
 pub mod api;
+mod application;
 mod code;
 mod extensions;
 mod fence;
@@ -49,6 +51,7 @@ mod reader;
 mod record;
 mod runner;
 mod schedule;
+mod section;
 mod shared_state;
 mod shown;
 mod signer;
@@ -61,9 +64,14 @@ pub use self::http::{
     files::StaticFiles,
     link::provides_import,
     settings::Http,
-    visitors::{follower_mark, visit_copies, visit_grant},
+    visitors::{follower_mark, visit_copies},
 };
+pub use althing_protocol::grant::visit_grant;
 pub use api::{EventLogged, EventPage, ExtensionList};
+pub use application::{
+    Contract,
+    parts::{Parts, Task},
+};
 pub use extensions::Extensions;
 pub use fence::SWITCH_DEMAND;
 pub use health::{Epoch, Health};

@@ -1,6 +1,8 @@
 //! `althing.toml` of an extension.
 
-use crate::{Http, Schedule, fence, limits::MANIFEST_BYTES_MAX, record::encode, schedule};
+use crate::{
+    Contract, Http, Schedule, fence, limits::MANIFEST_BYTES_MAX, record::encode, schedule,
+};
 use althing_protocol::{
     EXTENSION_ROLE, Error, ProgramId, Result, check_labels,
     limits::{GUEST_MEMORY_BYTES_MAX, PROGRAM_ID_BYTES_MAX, within},
@@ -42,6 +44,9 @@ pub struct Manifest {
     /// Makes the extension an app, which answers HTTP requests on every member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub http: Option<Http>,
+    /// Makes the app an application, whose package has a contract.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contract: Option<Contract>,
     /// The nodes on which it may run. Default: the leader.
     #[serde(default, skip_serializing_if = "is_default")]
     pub placement: Placement,
@@ -230,6 +235,7 @@ impl Manifest {
         if let Some(http) = &self.http {
             http.check(&self.name).map_err(|error| error.at("manifest"))?;
         }
+        self.check_application().map_err(|error| error.at("manifest"))?;
         if let Placement::Labels(labels) = &self.placement {
             if labels.is_empty() {
                 return refuse("placement: has no label; name one, or use \"every-node\"".into());
@@ -238,7 +244,7 @@ impl Manifest {
             checked.map_err(|error| error.at("manifest: placement"))?;
         }
         let is_bare = |it: &Request| it.operations.is_empty() || it.reason.trim().is_empty();
-        if self.grants.iter().any(is_bare) {
+        if self.grants.iter().chain(self.contract.iter().flat_map(|it| &it.grants)).any(is_bare) {
             return refuse("an item of grants is incomplete; add operations and a reason".into());
         }
         Ok(())

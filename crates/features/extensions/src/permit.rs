@@ -36,6 +36,9 @@ pub struct Permit {
     /// The grant applies at this path and below it. Default: everywhere.
     #[serde(default)]
     pub prefix: String,
+    /// Whether the grant is for the application's contract, rather than for its extension.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub for_contract: bool,
 }
 
 /// A manifest's permission request, resolved to grants.
@@ -47,7 +50,12 @@ pub(crate) struct GrantRequest {
 
 impl Permit {
     fn new(program: &str, method: &str, prefix: &str) -> Self {
-        Self { program: program.into(), method: method.into(), prefix: prefix.into() }
+        Self {
+            program: program.into(),
+            method: method.into(),
+            prefix: prefix.into(),
+            for_contract: false,
+        }
     }
 
     fn for_jobs() -> Self {
@@ -55,7 +63,9 @@ impl Permit {
     }
 
     pub(crate) fn of(grant: &v1::Grant) -> Self {
-        Self::new(&grant.program, &grant.method, &String::from_utf8_lossy(&grant.prefix))
+        let permit =
+            Self::new(&grant.program, &grant.method, &String::from_utf8_lossy(&grant.prefix));
+        Self { for_contract: grant.subject.starts_with("program:"), ..permit }
     }
 
     fn of_need(need: &RequiredGrant) -> Self {
@@ -73,6 +83,11 @@ impl Permit {
             && (reaches(need) || place::wider(need).iter().any(reaches))
     }
 
+    /// Whether this gives its holder all that `other` gives the same holder.
+    pub(crate) fn includes(&self, other: &Self) -> bool {
+        self.for_contract == other.for_contract && self.covers(&other.need())
+    }
+
     /// Splits this into one permit per method, so each can be revoked separately. OCR and mail parsing also get upload
     /// access, for large files.
     pub(crate) fn singles(&self) -> Vec<Self> {
@@ -81,7 +96,7 @@ impl Permit {
         let reads_files =
             ["ocr", "mail_parse"].iter().any(|it| self.covers(&RequiredGrant::new(NODE, *it)));
         let uploads = reads_files.then(|| Self::new(SYS, "seal", SCRATCH));
-        singles.chain(uploads).collect()
+        singles.chain(uploads).map(|it| Self { for_contract: self.for_contract, ..it }).collect()
     }
 
     /// Rejects a single-method permit that is unusable or could mislead the owner.
@@ -110,7 +125,7 @@ impl Permit {
         if let Some(phrase) = outside::phrase(self).or_else(|| house::phrase(self)) {
             return phrase;
         }
-        let Self { program, method, prefix } = self;
+        let Self { program, method, prefix, .. } = self;
         let place = match prefix.as_str() {
             "" | "/" => "in the whole realm".to_owned(),
             _ => format!("under {prefix}"),
@@ -156,6 +171,12 @@ impl Permit {
 
 /// Describes the permits, like "read and write everything under /notes".
 pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<String> {
+    let (of_contract, own): (Vec<_>, Vec<_>) = permits.into_iter().partition(|it| it.for_contract);
+    let of_contract = deeds(of_contract).into_iter().map(|deed| format!("let its contract {deed}"));
+    deeds(own).into_iter().chain(of_contract).collect()
+}
+
+fn deeds(permits: Vec<&Permit>) -> Vec<String> {
     let mut by_object: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     let (requests, others): (Vec<_>, Vec<_>) =
         permits.into_iter().partition(|it| outside::is_request(it));
@@ -180,24 +201,51 @@ fn listed(words: impl IntoIterator<Item = impl Into<String>>) -> String {
     if words.is_empty() { last } else { format!("{} and {last}", words.join(", ")) }
 }
 
-/// Resolves all requests of `manifest`, including the grants for its events.
-pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<GrantRequest>> {
-    let mut all = Vec::new();
-    for request in &manifest.grants {
-        let types = request.job_types.iter().try_for_each(|name| fence::check_job_type(name));
-        types.map_err(|error| Error::invalid(format!("manifest: {}", error.message)))?;
-        let path = request.path.as_deref().map(prefix::read).transpose();
-        let request = &Request { path: path.map_err(|it| it.at("manifest"))?, ..request.clone() };
-        let mut permits = BTreeSet::new();
-        for pattern in &request.operations {
-            let of_pattern = of_pattern(pattern, request, &manifest.name, registry);
-            permits.extend(of_pattern.map_err(|error| {
-                Error::invalid(format!("manifest: grants for {pattern:?}: {}", error.message))
-            })?);
-        }
-        outside::check_is_used(request, &permits)?;
-        all.push(GrantRequest { reason: request.reason.clone(), permits });
+fn of_request(request: &Request, name: &str, registry: &Registry) -> Result<GrantRequest> {
+    let types = request.job_types.iter().try_for_each(|name| fence::check_job_type(name));
+    types.map_err(|error| Error::invalid(format!("manifest: {}", error.message)))?;
+    let path = request.path.as_deref().map(prefix::read).transpose();
+    let request = &Request { path: path.map_err(|it| it.at("manifest"))?, ..request.clone() };
+    let mut permits = BTreeSet::new();
+    for pattern in &request.operations {
+        permits.extend(of_pattern(pattern, request, name, registry).map_err(|error| {
+            Error::invalid(format!("manifest: grants for {pattern:?}: {}", error.message))
+        })?);
     }
+    outside::check_is_used(request, &permits)?;
+    Ok(GrantRequest { reason: request.reason.clone(), permits })
+}
+
+/// The requests of an application's contract, including that for the jobs of its extension and of its `tasks`.
+fn of_contract(
+    manifest: &Manifest,
+    tasks: &[String],
+    registry: &Registry,
+) -> Result<Vec<GrantRequest>> {
+    let Some(contract) = &manifest.contract else { return Ok(Vec::new()) };
+    let listed =
+        contract.grants.iter().map(|request| of_request(request, &manifest.name, registry));
+    let mut all = listed.collect::<Result<Vec<_>>>()?;
+    let own_jobs =
+        manifest.jobs.iter().chain(tasks).map(|name| Permit::new(SYS, jobs::REQUEST, name));
+    all.push(GrantRequest { reason: "To start its own jobs.".into(), permits: own_jobs.collect() });
+    all.retain(|request| !request.permits.is_empty());
+    for request in &mut all {
+        request.permits =
+            request.permits.iter().map(|it| Permit { for_contract: true, ..it.clone() }).collect();
+    }
+    Ok(all)
+}
+
+/// Resolves all requests of `manifest`, including the grants for its events. `tasks` are those of its package.
+pub(crate) fn resolve(
+    manifest: &Manifest,
+    tasks: &[String],
+    registry: &Registry,
+) -> Result<Vec<GrantRequest>> {
+    let listed =
+        manifest.grants.iter().map(|request| of_request(request, &manifest.name, registry));
+    let mut all = listed.collect::<Result<Vec<_>>>()?;
     let topics = manifest.topics.iter().try_for_each(|name| topic::check_subscription(name));
     topics.map_err(|error| error.at("manifest"))?;
     let of_paths = manifest.events.iter().map(|path| (Permit::new(SYS, "list", path), "changes"));
@@ -222,6 +270,15 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<Gr
             permits: [Permit::for_jobs()].into(),
         });
     }
+    if let Some(folder) = manifest.http.as_ref().and_then(|http| http.uploads.as_ref()) {
+        let permits = BTreeSet::from(["get", "put"].map(|method| Permit::new(SYS, method, folder)));
+        permits.iter().try_for_each(Permit::check)?;
+        all.push(GrantRequest {
+            reason: "To keep and show what its visitors upload.".into(),
+            permits,
+        });
+    }
+    all.extend(of_contract(manifest, tasks, registry)?);
     if all.iter().map(|asked| asked.permits.len()).sum::<usize>() > PERMITS_MAX {
         return Err(Error::invalid(format!(
             "manifest: adds up to more than {PERMITS_MAX} grants; ask for fewer"

@@ -49,6 +49,12 @@ pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
             false => "Its events are waiting, and the nodes keep trying.",
         };
         problem("is failing", reason, "Check the reason.", &format!("list {name}"))
+    } else if extension.lacks_contract {
+        let title = format!("The application {name} does not have its contract");
+        let reason = "That is disabled, or has another version than the screen.";
+        let remedy = "Put it back, or deploy the application again.";
+        let problem = Problem::new(format!("extension-{name}"), title, reason, remedy);
+        Some(problem.command(format!("althing extension reload {name}")))
     } else if extension.skipped > 0 {
         let reason = "It trapped or exceeded a limit while handling them.";
         let remedy = "Check the reason, then reload it.";

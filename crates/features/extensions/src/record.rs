@@ -3,6 +3,7 @@
 use crate::{
     Http, Limits, Manifest, Permit,
     api::AppDataUsage,
+    application::contract::ContractPart,
     http::{keyvalue::layout, outage::Outage},
     limits::MANIFEST_BYTES_MAX,
     permit::{self, GrantRequest},
@@ -38,6 +39,11 @@ pub(crate) struct Version {
     /// Whether it imports `wasi:keyvalue`.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub(crate) has_storage: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) contract: Option<ContractPart>,
+    /// The job types of the tasks in its package.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) tasks: Vec<String>,
 }
 
 impl Version {
@@ -64,9 +70,8 @@ impl Version {
     /// The changes that the owner must approve before this version becomes the active one of `record`.
     pub(crate) fn news(&self, record: &Record) -> Vec<String> {
         let old = record.active.as_ref();
-        let was_asked = |new: &&Permit| {
-            old.iter().flat_map(|old| old.permits()).any(|old| old.covers(&new.need()))
-        };
+        let was_asked =
+            |new: &&Permit| old.iter().flat_map(|old| old.permits()).any(|old| old.includes(new));
         let grants = permit::words(self.permits().filter(|new| !was_asked(new)));
         let asks = grants.iter().map(|words| format!("It asks to {words}."));
         asks.chain(self.cautions(record)).collect()
@@ -91,6 +96,15 @@ impl Version {
             format!("It runs the jobs of the type {name}: it sees their arguments, and decides their results.")
         }));
         news.extend(self.manifest.http.iter().flat_map(|http| http.news(record.http())));
+        if self.contract.is_some() && !record.has_contract() {
+            news.push(
+                "It has a contract, all of whose calls and queries its visitors may use.".into(),
+            );
+        }
+        let is_new = |name: &&String| !old.is_some_and(|old| old.tasks.contains(name));
+        news.extend(self.tasks.iter().filter(is_new).map(|name| {
+            format!("It installs the task {name}, in the place of any other of that name.")
+        }));
         if self.has_storage && !old.is_some_and(|old| old.has_storage) {
             news.push(
                 "It stores data in the realm, which owners and readers of the log can see too."
@@ -179,6 +193,11 @@ impl Record {
     /// The `[http]` table of the active version.
     pub(crate) fn http(&self) -> Option<&Http> {
         self.active.as_ref()?.manifest.http.as_ref()
+    }
+
+    /// Whether the active version is an application.
+    pub(crate) fn has_contract(&self) -> bool {
+        self.active.as_ref().is_some_and(|active| active.contract.is_some())
     }
 
     /// Whether the active version is an app without `start` and `events`.

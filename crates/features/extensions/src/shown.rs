@@ -8,7 +8,7 @@ use crate::{
     permit::{GrantRequest, words},
     record::{Record, Version},
     schedule::ZonedSchedule,
-    signer::{Grants, Signer, grants_of},
+    signer::{Grants, Signer, contract_grants, grants_of},
 };
 use althing_capsules::Capsules;
 use althing_context::NodeContext;
@@ -59,6 +59,12 @@ pub struct Extension {
     /// What it has stored through `wasi:keyvalue`, if anything. Removing the extension keeps this data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stored: Option<AppDataUsage>,
+    /// Whether the staged version's contract would replace a program that no active version has brought, and get its data.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub inherits_program: bool,
+    /// Whether the application is enabled, but its contract is not, or has another version.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_contract: bool,
 }
 
 /// The state of an extension.
@@ -107,6 +113,9 @@ pub struct VersionShown {
     /// Whether it imports `wasi:keyvalue`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_storage: bool,
+    /// Whether it is an application, whose package has a contract of the same name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_contract: bool,
     /// The nodes on which it may run.
     #[serde(default)]
     pub placement: Placement,
@@ -172,9 +181,10 @@ impl Extension {
     /// Whether the staged version would get stored data that no active version uses.
     pub fn inherits_data(&self) -> bool {
         let stores = |version: &VersionShown| version.has_storage;
-        self.stored.is_some()
+        let inherits_keys = self.stored.is_some()
             && self.staged.as_ref().is_some_and(stores)
-            && !self.active.as_ref().is_some_and(stores)
+            && !self.active.as_ref().is_some_and(stores);
+        inherits_keys || self.inherits_program
     }
 
     fn of(
@@ -198,7 +208,30 @@ impl Extension {
         let missing =
             record.running().map(|version| missing::find(view, &version.manifest, &rights));
         let visits = visitors::grants_for(grants, &name).filter(|grant| grant.is_live(now_us));
+        let program = node.realm.program(view, &name)?.filter(|it| it.active.is_some());
+        let inherits_program = program.is_some()
+            && !record.has_contract()
+            && staged.is_some_and(|staged| staged.contract.is_some());
+        let inheritance = inherits_program.then(|| {
+            format!(
+                "Its contract replaces the program {name}, and gets its data. To start empty, choose another name, or \
+                 first run `althing program remove {name}`."
+            )
+        });
+        let with_inheritance =
+            |news: Vec<String>| news.into_iter().chain(inheritance.clone()).collect();
+        let runs = |version: &Version| {
+            let runs_it = |it: &v1::ProgramInfo| it.disabled.is_none() && version.is_active_in(it);
+            program.as_ref().is_some_and(runs_it)
+        };
+        let of_contract = contract_grants(grants, &name).filter(|_| record.has_contract());
         Ok(Self {
+            inherits_program,
+            lacks_contract: record.has_contract() && record.running().is_some_and(|it| !runs(it)),
+            grants: grants_of(grants, &key)
+                .chain(of_contract)
+                .map(|(_, it)| granted(Permit::of(it)))
+                .collect(),
             visitors: visits.map(|grant| grant.subject.clone()).collect(),
             stored: record.stored,
             name,
@@ -211,22 +244,24 @@ impl Extension {
             missing: missing.transpose()?.unwrap_or_default(),
             active: active.map(shown),
             staged: staged.map(shown),
-            waits_for: staged.map(|staged| staged.news(&record)).unwrap_or_default(),
-            cautions: staged.map(|staged| staged.cautions(&record)).unwrap_or_default(),
+            waits_for: with_inheritance(
+                staged.map(|staged| staged.news(&record)).unwrap_or_default(),
+            ),
+            cautions: with_inheritance(
+                staged.map(|staged| staged.cautions(&record)).unwrap_or_default(),
+            ),
             earlier: record.earlier.iter().map(shown).collect(),
             settings: record.settings(),
-            grants: grants_of(grants, &key).map(|(_, it)| granted(Permit::of(it))).collect(),
         })
     }
 }
 
 impl VersionShown {
     fn of(kept: &Version, signer: &Signer) -> Self {
-        let may = signer.asker();
         let request = |GrantRequest { reason, permits }| RequestShown {
             reason,
             words: words(&permits),
-            granted: permits.iter().all(|permit| may(&permit.need())),
+            granted: permits.iter().all(|permit| signer.has(permit)),
             grants: permits.into_iter().collect(),
         };
         let Version { manifest, image, publisher, asked, schedules, .. } = kept.clone();
@@ -246,6 +281,7 @@ impl VersionShown {
         Self {
             id: kept.id(),
             has_storage: kept.has_storage,
+            has_contract: kept.contract.is_some(),
             version,
             description,
             image,

@@ -5,6 +5,7 @@
 
 use crate::Permit;
 use althing_capsules::Capsules;
+use althing_machine::Subject;
 use althing_operations::Caller;
 use althing_protocol::{
     EXTENSION_ROLE, Error, PublicKey, RequiredGrant, Result, SecretKey, grant::reservations, sys,
@@ -40,8 +41,18 @@ pub(crate) fn grants_of<'a>(
     grants.iter().filter(move |(_, grant)| grant.subject == subject)
 }
 
+/// The grants of the program `name`, which are an application's if it has that name.
+pub(crate) fn contract_grants<'a>(
+    grants: &'a Grants,
+    name: &str,
+) -> impl Iterator<Item = &'a (u64, v1::Grant)> + use<'a> {
+    let subject = Subject::Program(name).to_string();
+    grants.iter().filter(move |(_, grant)| grant.subject == subject)
+}
+
 /// An extension's keys, and a snapshot of the grant table.
 pub(crate) struct Signer {
+    name: String,
     role: String,
     /// Signing keys, newest first. Never empty.
     keys: Vec<SecretKey>,
@@ -59,7 +70,7 @@ impl Signer {
                 "extension {name}: the realm has no keys; install the extension again"
             )));
         }
-        Ok(Self { role, keys, table, now_us })
+        Ok(Self { name: name.to_owned(), role, keys, table, now_us })
     }
 
     /// Refreshes the signer's timestamp. Returns `None` if the grants have changed.
@@ -83,6 +94,20 @@ impl Signer {
         move |need| is_shown(&self.table, &key, need, self.now_us)
     }
 
+    /// Whether the extension, or its contract, has `permit`.
+    pub(crate) fn has(&self, permit: &Permit) -> bool {
+        is_shown(
+            &self.table,
+            self.holder(permit, &self.key().public()),
+            &permit.need(),
+            self.now_us,
+        )
+    }
+
+    fn holder<'a>(&'a self, permit: &Permit, key: &'a PublicKey) -> Subject<'a> {
+        if permit.for_contract { Subject::Program(&self.name) } else { Subject::Key(key) }
+    }
+
     /// Whether a pre-rotation key still holds the extension's role.
     pub(crate) fn is_stale(&self) -> bool {
         self.keys[1..].iter().any(|key| self.has_role(&key.public()))
@@ -101,8 +126,9 @@ impl Signer {
     /// Instructions that give the key its role and the `permits`.
     pub(crate) fn giving(&self, permits: &[Permit]) -> Vec<v1::Instruction> {
         let key = self.key().public();
-        let grant = |Permit { program, method, prefix }| {
-            let subject = format!("key:{key}");
+        let grant = |permit: Permit| {
+            let subject = self.holder(&permit, &key).to_string();
+            let Permit { program, method, prefix, .. } = permit;
             let prefix = prefix.into_bytes();
             sys::grant(&v1::Grant { subject, program, method, prefix, ..v1::Grant::default() })
         };

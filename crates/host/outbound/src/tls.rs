@@ -63,7 +63,8 @@ pub fn config(ca: Option<&str>) -> Result<ClientConfig> {
     }
 }
 
-pub(crate) fn trusting(trusted: Certificates) -> Result<ClientConfig> {
+/// Builds a TLS config that trusts only `trusted`.
+pub fn trusting(trusted: Certificates) -> Result<ClientConfig> {
     verifying(Verifier::new(trusted))
 }
 

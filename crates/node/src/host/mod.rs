@@ -18,6 +18,7 @@ use crate::config::Settings;
 use crate::doctor;
 use crate::features::NodeFeatures;
 use crate::house;
+use crate::live_queries::Runs;
 use crate::membership;
 use crate::metrics::Metrics;
 use crate::names;
@@ -47,6 +48,7 @@ pub(crate) struct Host {
     pub(crate) metrics: Metrics,
     pub(crate) house: Arc<house::Reader>,
     pub(crate) watches: Arc<watch::Hub>,
+    pub(crate) live_queries: Runs,
     pub(crate) features: NodeFeatures,
     pub(crate) tickets: Arc<Tickets>,
     releases: idempotency::Releases,
@@ -57,7 +59,7 @@ pub(crate) struct Host {
 
 althing_realm::prove_send_sync! { Host {
     realm, registry, callers, visitors, node, reach, admission, metrics, house, watches, features, tickets,
-    settings, stopping, catching_up, releases,
+    settings, stopping, catching_up, releases, live_queries,
 } }
 
 impl Host {
@@ -92,6 +94,7 @@ impl Host {
             metrics: Metrics::new(),
             catching_up: CatchingUp::start(Arc::clone(&realm), stopping.clone()),
             watches: watch::Hub::new(Arc::clone(&realm)),
+            live_queries: Runs::new(Arc::clone(&realm)),
             house,
             features,
             tickets,

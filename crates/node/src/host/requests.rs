@@ -189,10 +189,12 @@ impl Host {
     ) -> Result<Value> {
         if effect == Some(Effect::RotatesRealmKeys) && output["index"].is_u64() {
             self.features.extensions.rekey(context).boxed().await?;
+            self.features.apps.end_old_devices(context).boxed().await?;
         } else if effect == Some(Effect::RemovesMember) {
             // Ignore errors: the removal has already succeeded, and an extension with a stale key is reported as a
             // problem.
             let _ = self.features.extensions.rekey(context).boxed().await;
+            let _ = self.features.apps.end_old_devices(context).boxed().await;
             if let Some(note) = self.features.succession.after_removal(context).boxed().await {
                 output["note"] = note.into();
             }

@@ -1,12 +1,10 @@
 //! Takes the requests for apps and webhooks aside, so that no route of the node exists at an app's host.
 
 use super::{app_connections::Slot, guard, proxy, refusal::Refusal};
-use crate::callers::LOCAL;
 use crate::host::Host;
 use crate::reach::ConnectionInfo;
-use althing_apps::{AppHost, HOOKS, Tokens, Transport, error_page};
-use althing_operations::Caller;
-use althing_protocol::{Error, Result, TOKEN_ROLE};
+use althing_apps::{AppHost, Gateway, HOOKS, Transport, error_page};
+use althing_protocol::{Error, Result};
 use axum::extract::Request;
 use axum::http::{Method, header, uri::Authority};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -66,8 +64,8 @@ async fn visit(
     claim_connection(&request, &app.app)?;
     let way = proxy::visitor(&request, hop)?;
     if way.is_encrypted || (way.is_from_here && app.is_localhost()) {
-        let tokens = Arc::clone(host) as Arc<dyn Tokens>;
-        return Ok(host.features.apps.visit(tokens, app, way.is_encrypted, request).await);
+        let gateway = Arc::clone(host) as Arc<dyn Gateway>;
+        return Ok(host.features.apps.visit(gateway, app, way.is_encrypted, request).await);
     }
     match request.uri().path_and_query().filter(|_| request.method() == Method::GET) {
         Some(path) => {
@@ -99,19 +97,4 @@ async fn hook(
 
 fn claim_connection(request: &Request, group: &str) -> Result<()> {
     request.extensions().get::<Arc<Slot>>().map_or(Ok(()), |slot| slot.claim(group))
-}
-
-impl Tokens for Host {
-    fn visitor_id(&self, caller: &Caller) -> Option<String> {
-        // This token cannot be revoked, so every member can go by its grants alone.
-        if caller.name == LOCAL {
-            return Some(LOCAL.to_owned());
-        }
-        // Whoever runs a machine names its own tokens, and must not pass for a person of the realm.
-        if self.callers.knows(caller) {
-            return Some(format!("{}@{}", caller.name, self.realm.me()));
-        }
-        let name = caller.name.strip_prefix(TOKEN_ROLE)?;
-        self.knows(caller).then(|| name.to_owned())
-    }
 }

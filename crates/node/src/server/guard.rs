@@ -7,11 +7,12 @@ use super::app_connections::Slot;
 use super::apps::Destination;
 use super::refusal::Refusal;
 use super::{board, cross_origin, identity, own_pages, page, proxy, push, sign_in, webdav};
+use crate::catching_up::behind;
 use crate::host::Host;
 use crate::reach::{ConnectionInfo, Reach, split};
 use althing_address::{Directory, Names};
-use althing_operations::Caller;
-use althing_protocol::{Error, Result};
+use althing_operations::{Caller, Freshness};
+use althing_protocol::{BEARER_PREFIX, Error, Result};
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
@@ -37,6 +38,8 @@ enum Admission {
     Enters(Option<Caller>),
     /// Respond directly, without routing.
     Answered(Response),
+    /// The state that this node has applied does not know the request's token.
+    UnknownToken,
 }
 
 pub(super) async fn watch(
@@ -63,12 +66,22 @@ pub(super) async fn watch(
         .is_some_and(|kind| kind.as_bytes().starts_with(GRPC.as_bytes()));
     let directory = host.features.address.directory();
     let member = cross_origin::member(request.headers(), &directory, &way);
-    let admission = match admit(&host, &directory, &request, &way, member.is_some()) {
-        Ok(Admission::Enters(Some(caller))) => {
-            let checked = host.check_serves(Some(&caller)).await;
-            checked.map(|()| Admission::Enters(Some(caller))).map_err(Refusal::from)
-        }
-        other => other,
+    let mut admission = admit(&host, &directory, &request, &way, member.is_some());
+    // The token may be newer than this node's state, above all after a restart. A client takes a refusal as final.
+    if matches!(admission, Ok(Admission::UnknownToken)) {
+        admission = match host.realm.view(Freshness::Linearizable).boxed().await {
+            Ok(_) => admit(&host, &directory, &request, &way, member.is_some()),
+            Err(_) => Err(behind().into()),
+        };
+    }
+    if let Ok(Admission::Enters(Some(caller))) = &admission
+        && let Err(error) = host.check_serves(Some(caller)).await
+    {
+        admission = Err(error.into());
+    }
+    let refuse = |refusal: Refusal| match is_grpc {
+        true => althing_rpc::to_status(&refusal.error).into_http(),
+        false => refusal.into_response(),
     };
     let mut response = match admission {
         Ok(Admission::Enters(caller)) => {
@@ -78,8 +91,8 @@ pub(super) async fn watch(
             next.run(request).await
         }
         Ok(Admission::Answered(response)) => response,
-        Err(refusal) if is_grpc => althing_rpc::to_status(&refusal.error).into_http(),
-        Err(refusal) => refusal.into_response(),
+        Ok(Admission::UnknownToken) => refuse(unknown_token()),
+        Err(refusal) => refuse(refusal),
     };
     let headers = response.headers_mut();
     if let Some(origin) = member {
@@ -141,9 +154,11 @@ fn admit(
     if let Some(error) = webdav::misplaced_password(request.headers()) {
         return Err(Refusal::with_status(error, StatusCode::UNAUTHORIZED));
     }
-    let token = bearer(request.headers());
-    let refused = || Refusal::with_status(unknown_token(token), StatusCode::UNAUTHORIZED);
-    let caller = token.and_then(|token| host.authenticate(token)).ok_or_else(refused)?;
+    let token = bearer(request.headers()).ok_or_else(missing_token)?;
+    let Some(caller) = host.authenticate(token) else {
+        let may_be_new = token.starts_with(BEARER_PREFIX);
+        return if may_be_new { Ok(Admission::UnknownToken) } else { Err(unknown_token()) };
+    };
     let authority = request.uri().authority().map(|authority| authority.as_str());
     if !way.is_from_here
         && let Some(name) = authority.or(only(request.headers(), header::HOST)?)
@@ -214,20 +229,22 @@ fn check_encrypted(request: &Request, reach: &Reach, way: &ConnectionInfo) -> Re
     )))
 }
 
-fn unknown_token(token: Option<&str>) -> Error {
-    Error::denied(match token {
-        Some(_) => {
-            "token: is not valid here: it was revoked, or all its grants have expired, or it belongs to another \
-             realm, or only the node that made it accepts it. A shared link also ends when its files are deleted, \
-             replaced or hidden; ask whoever gave it to you for a new one"
-                .to_owned()
-        }
-        None => format!(
-            "token: missing; send `authorization: Bearer TOKEN`, the one in \
-             DATA/callers/{}.token or one that `althing token new` made",
-            crate::callers::LOCAL
-        ),
-    })
+fn unknown_token() -> Refusal {
+    let error = Error::denied(
+        "token: is not valid here: it was revoked, or all its grants have expired, or it belongs to another \
+         realm, or only the node that made it accepts it. A shared link also ends when its files are deleted, \
+         replaced or hidden; ask whoever gave it to you for a new one",
+    );
+    Refusal::with_status(error, StatusCode::UNAUTHORIZED)
+}
+
+fn missing_token() -> Refusal {
+    let error = Error::denied(format!(
+        "token: missing; send `authorization: Bearer TOKEN`, the one in \
+         DATA/callers/{}.token or one that `althing token new` made",
+        crate::callers::LOCAL
+    ));
+    Refusal::with_status(error, StatusCode::UNAUTHORIZED)
 }
 
 pub(super) fn bearer(headers: &HeaderMap) -> Option<&str> {

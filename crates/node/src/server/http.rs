@@ -5,7 +5,9 @@ use super::{
     bodies::{self, AnswerShare},
     refusal::{Refusal, Reply},
 };
-use super::{board, capsules, downloads, events, identity, lending, live, log, mcp, openapi};
+use super::{
+    board, capsules, downloads, events, follow, identity, lending, live, log, mcp, openapi,
+};
 use super::{own_pages, page, push, sign_in, source, watch, webdav};
 use crate::host::{Host, KeyHeaders, head, memory_for_envelope};
 use crate::metrics;
@@ -52,6 +54,7 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route("/v1/openapi.json", get(openapi::openapi))
         .route("/v1/log", get(log::log))
         .merge(resumable)
+        .route("/v1/follow", get(follow::follow))
         .route("/v1/live", get(live::live))
         .route("/v1/board/screen.png", get(board::screen))
         .route("/plugin-pages/{ticket}", get(board::page))
@@ -113,7 +116,7 @@ async fn call(Admitted { host, caller }: Admitted, request: Request) -> Reply<Re
     answer(&operation, &Value::from_iter([("output", output)]))
 }
 
-fn answer(operation: &str, output: &Value) -> Reply<Response> {
+pub(super) fn answer(operation: &str, output: &Value) -> Reply<Response> {
     let json = serde_json::to_vec(output).map_err(|error| Error::internal(error.to_string()))?;
     let share = AnswerShare::of(operation, json.len())?.map(Extension);
     let kind = HeaderValue::from_static("application/json");

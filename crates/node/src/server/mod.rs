@@ -12,6 +12,8 @@ mod cross_origin;
 mod downloads;
 mod etag;
 mod events;
+mod follow;
+mod gateway;
 mod grpc;
 mod guard;
 mod http;
@@ -33,6 +35,8 @@ mod source;
 pub(crate) mod waiting;
 mod watch;
 mod webdav;
+
+pub(crate) use watch::refused as refused_event;
 
 use crate::host::Host;
 use althing_operations::task::spawn;

@@ -83,7 +83,7 @@ async fn chunk(watcher: &mut Watcher) -> Result<Option<Bytes>> {
     Ok(told?.map(|told| told.text()))
 }
 
-pub(super) fn refused(name: &str, error: &Error) -> String {
+pub(crate) fn refused(name: &str, error: &Error) -> String {
     format!("event: {name}\ndata: {}\n\n", error.to_json())
 }
 

@@ -60,7 +60,7 @@ impl Packages {
 pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Result<&'static str> {
     let packages: Vec<&str> = TOOLS.split(' ').collect();
     let modules = npm(tools, &packages.join("+"), &packages)?;
-    if !Packages::read(project.dir())?.for_build().all(|name| is_installed(project.dir(), name)) {
+    if !Packages::read(project.home())?.for_build().all(|name| is_installed(project.dir(), name)) {
         install(project, tools)?;
     }
     let made = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
@@ -84,7 +84,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
 /// The command that runs the unit tests of `project`, natively.
 pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
     check_npm()?;
-    if !Packages::read(project.dir())?.for_tests().all(|name| is_installed(project.dir(), name)) {
+    if !Packages::read(project.home())?.for_tests().all(|name| is_installed(project.dir(), name)) {
         install(project, tools)?;
     }
     let mut node = Command::new("node");
@@ -102,7 +102,7 @@ fn install(project: &Project, tools: &Tools) -> Result<()> {
     tools.notify(&format!("installing the dependencies in package.json of {}", project.name()));
     let mut npm = Command::new("npm");
     npm.args(["install", "--no-audit", "--no-fund", "--loglevel=error"]);
-    run(npm.current_dir(project.dir()), "is package.json right, and the registry reachable?")
+    run(npm.current_dir(project.home()), "is package.json right, and the registry reachable?")
 }
 
 /// Lists the test files, because Node's own test discovery differs between its versions.
@@ -110,7 +110,7 @@ fn test_files(dir: &Path) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(dir).map_err(|e| file_error(dir, &e))? {
         let path = entry.map_err(|e| file_error(dir, &e))?.path();
-        if path.to_string_lossy().ends_with(".test.js") {
+        if [".test.js", ".test.ts"].iter().any(|ending| path.to_string_lossy().ends_with(ending)) {
             files.push(path);
         }
     }

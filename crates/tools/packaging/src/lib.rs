@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   Project       a directory with `althing.toml` and sources in Rust, Python or JavaScript
+//!   BuiltParts    the contract, extension, tasks and screen of a project that is an application
 //!   Tools         build tools, from the system's packages or in a directory of their own
 //!   ManifestFile  `althing.toml`
 //!   Plugin        the kind of a component or module that runs on one machine
@@ -10,6 +11,7 @@
 //!
 //! A build streams the compiler's output to stderr. The error of a failed build adds one line of advice.
 
+mod application;
 mod command;
 mod description;
 mod fresh;
@@ -24,11 +26,13 @@ mod prepare;
 mod project;
 mod python;
 mod rust;
+mod screen;
 mod script;
 mod single_file;
 mod transform;
 mod world;
 
+pub use application::BuiltParts;
 pub use handler::WebHandler;
 pub use inputs::is_modified_since;
 pub use install::Tools;

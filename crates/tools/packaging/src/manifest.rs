@@ -9,7 +9,8 @@ pub(crate) const FILE: &str = "althing.toml";
 
 const FILE_BYTES_MAX: usize = 1 << 20;
 /// Extension-only manifest keys, at the top level and in `limits`.
-const EXTENSION_KEYS: [&str; 10] = [
+const EXTENSION_KEYS: [&str; 11] = [
+    "contract",
     "events",
     "jobs",
     "grants",
@@ -43,6 +44,8 @@ pub struct ManifestFile {
     pub extension_key: Option<&'static str>,
     /// Present if the project is a web app.
     pub(crate) http: Option<Http>,
+    /// Whether it has `[contract]`.
+    pub is_application: bool,
 }
 
 /// The part of `[http]` that affects a build. The extension host validates the table.
@@ -91,6 +94,7 @@ impl ManifestFile {
         let http = table.get("http").map(|http| Http {
             files: http.get("files").and_then(toml::Value::as_str).map(PathBuf::from),
         });
+        let is_application = table.contains_key("contract");
         let written: Written = if extension_key.is_some() {
             table.retain(|key, _| ["name", "version", "description"].contains(&key));
             table.try_into().map_err(|e| Error::invalid(e.to_string()))?
@@ -100,7 +104,7 @@ impl ManifestFile {
         let Written { name, version, description, limits } = written;
         let Limits { fuel_max, memory_bytes_max } = limits;
         let package = v1::Manifest { version, description, fuel_max, memory_bytes_max };
-        Ok(Self { name: ProgramId::new(name)?, package, extension_key, http })
+        Ok(Self { name: ProgramId::new(name)?, package, extension_key, http, is_application })
     }
 
     /// Rejects extension-only keys in the manifest of a program.

@@ -2,6 +2,7 @@
 
 use crate::{
     Tools,
+    application::CONTRACT,
     command::run,
     fresh, inputs, is_extension, is_task, js,
     manifest::{FILE, ManifestFile},
@@ -26,7 +27,7 @@ pub enum Language {
     Rust,
     /// The project has an `app.py`. A plugin has a `plugin.py` instead.
     Python,
-    /// The project has an `app.js`.
+    /// The project has an `app.js` or an `app.ts`.
     Js,
 }
 
@@ -60,6 +61,10 @@ impl Language {
             Self::Js => "app.js",
         }
     }
+
+    fn is_of(self, dir: &Path) -> bool {
+        dir.join(self.mark()).is_file() || (self == Self::Js && dir.join("app.ts").is_file())
+    }
 }
 
 impl fmt::Display for Language {
@@ -81,6 +86,8 @@ impl FromStr for Language {
 #[derive(Clone, Debug)]
 pub struct Project {
     dir: PathBuf,
+    /// The folder with `althing.toml`. For a part of an application, that is above `dir`.
+    home: PathBuf,
     language: Language,
     manifest: ManifestFile,
     support: PathBuf,
@@ -117,9 +124,22 @@ impl Project {
             )));
         }
         let manifest = ManifestFile::read(&manifest)?;
-        let language = language(&dir)?;
+        let language =
+            language(&if manifest.is_application { dir.join(CONTRACT) } else { dir.clone() })?;
         let support = support(&dir, language)?;
-        Ok(Self { dir, language, manifest, support })
+        Ok(Self { home: dir.clone(), dir, language, manifest, support })
+    }
+
+    /// Opens the part of this application that is in `dir`.
+    pub(crate) fn part(&self, dir: PathBuf, manifest: ManifestFile) -> Result<Self> {
+        let language = language(&dir)?;
+        let support = support(&self.home, language)?;
+        Ok(Self { dir, home: self.home.clone(), language, manifest, support })
+    }
+
+    /// The folder with `althing.toml` and `package.json`.
+    pub(crate) fn home(&self) -> &Path {
+        &self.home
     }
 
     /// The project's directory.
@@ -144,13 +164,15 @@ impl Project {
 
     /// The folder of an app's static files, with links resolved if it exists.
     pub fn static_folder(&self) -> Option<PathBuf> {
-        let folder = self.dir.join(self.manifest.http.as_ref()?.files.as_ref()?);
+        let folder = self.home.join(self.manifest.http.as_ref()?.files.as_ref()?);
         Some(folder.canonicalize().unwrap_or(folder))
     }
 
     /// Whether the project is a plugin in Python, which is not built into a component: see [`Project::build_script`].
     pub fn is_script(&self) -> bool {
-        self.language == Language::Python && !self.dir.join(self.language.mark()).is_file()
+        self.language == Language::Python
+            && !self.manifest.is_application
+            && !self.language.is_of(&self.dir)
     }
 
     /// The folder of the SDK for its language.
@@ -184,6 +206,24 @@ impl Project {
                 self.name()
             )));
         }
+        let component = self.compile(tools, out)?;
+        let manifest = component.with_extension("toml");
+        let own = self.dir.join(FILE);
+        let text = fs::read(&own).map_err(|e| file_error(&own, &e))?;
+        write_if_changed(&manifest, &text)?;
+        let image = fs::read(&component).map_err(|e| file_error(&component, &e))?;
+        let is_extension = is_extension(&image);
+        let is_task = is_task(&image);
+        if is_task {
+            self.manifest.check_is_for_task()?;
+        } else if !is_extension {
+            self.manifest.check_is_for_program()?;
+        }
+        Ok(Built { component, manifest, is_extension, is_task, is_driver: is_driver(&image) })
+    }
+
+    /// Builds only the component, and returns its path.
+    pub(crate) fn compile(&self, tools: &Tools, out: &Path) -> Result<PathBuf> {
         fs::create_dir_all(out).map_err(|e| file_error(out, &e))?;
         // Make the path absolute, because compilers run in the project directory.
         let out = out.canonicalize().map_err(|e| file_error(out, &e))?;
@@ -200,24 +240,20 @@ impl Project {
                 fresh::unless_fresh(self, js::TOOLS, &component, notify, build)?;
             }
         }
-        let manifest = component.with_extension("toml");
-        let own = self.dir.join(FILE);
-        let text = fs::read(&own).map_err(|e| file_error(&own, &e))?;
-        write_if_changed(&manifest, &text)?;
-        let image = fs::read(&component).map_err(|e| file_error(&component, &e))?;
-        let is_extension = is_extension(&image);
-        let is_task = is_task(&image);
-        if is_task {
-            self.manifest.check_is_for_task()?;
-        } else if !is_extension {
-            self.manifest.check_is_for_program()?;
-        }
-        Ok(Built { component, manifest, is_extension, is_task, is_driver: is_driver(&image) })
+        Ok(component)
     }
 
     /// Returns the files and folders that the last build into `out` has read, without installed packages. Some may not
     /// exist, and a failed build may not have reached all of them.
     pub fn inputs(&self, out: &Path) -> Vec<PathBuf> {
+        if self.manifest.is_application {
+            return self
+                .parts()
+                .iter()
+                .flat_map(|parts| parts.all())
+                .flat_map(|it| it.inputs(out))
+                .collect();
+        }
         match self.language {
             Language::Rust => rust::inputs(self, out),
             Language::Python | Language::Js => inputs::recorded(self, &self.component(out)),
@@ -242,6 +278,13 @@ impl Project {
     /// # Errors
     /// `invalid` if a test fails, `unavailable` if a tool is missing.
     pub fn test_unit(&self, tools: &Tools, out: &Path) -> Result<()> {
+        if self.manifest.is_application {
+            return self
+                .parts()?
+                .all()
+                .filter(|part| part.has_tests())
+                .try_for_each(|part| part.test_unit(tools, out));
+        }
         let mut tests = match self.language {
             Language::Rust => rust::tests(self, tools, out),
             Language::Python => python::tests(self, tools)?,
@@ -249,11 +292,15 @@ impl Project {
         };
         run(&mut tests, "fix the test failures above")
     }
+
+    fn has_tests(&self) -> bool {
+        self.language == Language::Rust || self.dir.join("tests").is_dir()
+    }
 }
 
 fn language(dir: &Path) -> Result<Language> {
     let found: Vec<Language> =
-        Language::ALL.into_iter().filter(|language| dir.join(language.mark()).is_file()).collect();
+        Language::ALL.into_iter().filter(|language| language.is_of(dir)).collect();
     match *found.as_slice() {
         [language] => Ok(language),
         [] if dir.join(script::FILE).is_file() => Ok(Language::Python),

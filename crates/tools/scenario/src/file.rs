@@ -1,12 +1,18 @@
-//! Parses contract scenarios from `tests/*.toml`.
+//! Parses the scenarios of contracts and applications from `tests/*.toml`.
 
-use super::compare::Extent;
+use super::{
+    compare::Extent,
+    outside::{Stub, name_of},
+    requests::{Request, text_of},
+};
+use althing_outbound::http::{Method, address};
 use althing_protocol::{Error, Result, read_text};
 use serde::Deserialize;
 use serde_json::Value;
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
+    time::Duration,
 };
 use toml::Spanned;
 
@@ -22,6 +28,10 @@ pub struct Scenario {
     pub path: PathBuf,
     /// Signer names other than `OPERATOR`.
     pub(crate) signers: Vec<String>,
+    /// Signers that are people of the realm, with their roles.
+    pub(crate) people: BTreeMap<String, Vec<String>>,
+    /// The addresses of webhooks for notices, by name.
+    pub(crate) credentials: BTreeMap<String, String>,
     /// The package to deploy first, if different from the newly built one.
     pub(crate) from: Option<PathBuf>,
     pub(crate) steps: Vec<Step>,
@@ -40,15 +50,42 @@ pub(crate) struct Step {
 #[derive(Clone, Debug)]
 pub(crate) enum Action {
     /// Calls a method. If `capsules` is set, the contract may open the listed capsules and create new ones.
-    Call { method: String, args: Value, signer: String, capsules: Option<Vec<String>> },
-    /// Runs a query as [`OPERATOR`].
-    Query { method: String, args: Value },
+    Call {
+        method: String,
+        args: Value,
+        signer: String,
+        capsules: Option<Vec<String>>,
+    },
+    Query {
+        method: String,
+        args: Value,
+        signer: String,
+    },
+    Request {
+        request: Request,
+        signer: String,
+    },
+    /// Answers an outside request from now on.
+    Stub {
+        request: String,
+        stub: Stub,
+    },
+    /// Gives the bodies that a stub has got.
+    Sent {
+        request: String,
+    },
+    Advance(Duration),
     /// Upgrades to the newly built package.
     Upgrade,
     /// [`OPERATOR`] stores a capsule.
-    Put { path: String, text: String },
+    Put {
+        path: String,
+        text: String,
+    },
     /// [`OPERATOR`] removes a capsule.
-    Remove { path: String },
+    Remove {
+        path: String,
+    },
 }
 
 /// The expected result of a step.
@@ -65,6 +102,10 @@ pub(crate) enum Expected {
 struct Written {
     #[serde(default)]
     signers: Vec<String>,
+    #[serde(default)]
+    people: BTreeMap<String, Vec<String>>,
+    #[serde(default)]
+    credentials: BTreeMap<String, String>,
     from: Option<PathBuf>,
     #[serde(rename = "step", default)]
     steps: Vec<Spanned<WrittenStep>>,
@@ -79,6 +120,12 @@ struct WrittenStep {
     put: Option<String>,
     text: Option<String>,
     remove: Option<String>,
+    request: Option<String>,
+    stub: Option<String>,
+    sent: Option<String>,
+    advance: Option<String>,
+    status: Option<u16>,
+    body: Option<Value>,
     capsules: Option<Vec<String>>,
     #[serde(rename = "as")]
     signer: Option<String>,
@@ -111,7 +158,7 @@ impl Scenario {
     fn parse(path: &Path, text: &str) -> Result<Self> {
         let written: Written = toml::from_str(text).map_err(|e| Error::invalid(e.to_string()))?;
         let mut names = BTreeSet::from([OPERATOR]);
-        for name in &written.signers {
+        for name in written.signers.iter().chain(written.people.keys()) {
             let valid = !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric());
             if !valid || !names.insert(name) {
                 return Err(Error::invalid(format!(
@@ -131,9 +178,8 @@ impl Scenario {
                 repeated.map_err(|e| Error::invalid(format!("line {line}: {}", e.message)))?,
             );
         }
-        let signers = written.signers;
-        let from = written.from;
-        Ok(Self { path: path.to_owned(), signers, from, steps })
+        let Written { signers, people, credentials, from, .. } = written;
+        Ok(Self { path: path.to_owned(), signers, people, credentials, from, steps })
     }
 }
 
@@ -149,50 +195,84 @@ impl WrittenStep {
     fn check(self, line: usize, names: &BTreeSet<&str>) -> Result<Step> {
         let signer = self.signer.clone().unwrap_or_else(|| OPERATOR.to_owned());
         if !names.contains(signer.as_str()) {
-            return Err(Error::invalid(format!("as = {signer:?}: not one of `signers`")));
+            return Err(Error::invalid(format!(
+                "as = {signer:?}: not one of `signers` or `people`"
+            )));
         }
-        let of_calls = [
-            (self.signer.is_some(), "only a call has a signer: leave `as` out"),
-            (self.events.is_some(), "only a call has events: leave `events` out"),
-            (self.capsules.is_some(), "only a call names capsules: leave `capsules` out"),
-        ];
-        if let Some((_, why)) =
-            of_calls.iter().find(|(is_given, _)| *is_given && self.call.is_none())
-        {
-            return Err(Error::invalid(*why));
-        }
-        if let Some(action) = self.on_capsule()? {
-            return Ok(Step { line, action, expected: self.expected()? });
-        }
-        let args = self.args.clone().unwrap_or_else(|| Value::Object(Default::default()));
-        let capsules = self.capsules.clone();
-        let action = match (self.call.clone(), self.query.clone(), self.upgrade) {
-            (Some(method), None, None) => Action::Call { method, args, signer, capsules },
-            (None, Some(method), None) => Action::Query { method, args },
-            (None, None, Some(true)) if self.args.is_none() => Action::Upgrade,
-            _ => {
-                return Err(Error::invalid(
-                    "a step has one of `call = METHOD`, `query = METHOD`, `upgrade = true`, \
-                     `put = PATH` and `remove = PATH`, and an upgrade has no args",
-                ));
-            }
-        };
-        Ok(Step { line, action, expected: self.expected()? })
+        self.check_keys()?;
+        Ok(Step { line, action: self.action(signer)?, expected: self.expected()? })
     }
 
-    /// Returns the step's action if it puts or removes a capsule.
-    fn on_capsule(&self) -> Result<Option<Action>> {
-        let has_more = [&self.args, &self.expect, &self.contains].iter().any(|part| part.is_some())
-            || self.call.is_some()
-            || self.query.is_some()
-            || self.upgrade.is_some();
-        let is_fine = |path: &str| path.starts_with('/') && !has_more;
-        match (self.put.clone(), self.text.clone(), self.remove.clone()) {
-            (None, None, None) => Ok(None),
-            (Some(path), Some(text), None) if is_fine(&path) => {
-                Ok(Some(Action::Put { path, text }))
+    /// Refuses a step that does several things, or has a key for another kind of step.
+    fn check_keys(&self) -> Result<()> {
+        let [call, query, request, stub] =
+            [&self.call, &self.query, &self.request, &self.stub].map(Option::is_some);
+        let others = [&self.put, &self.remove, &self.sent, &self.advance].map(Option::is_some);
+        let kinds =
+            [call, query, request, stub, self.upgrade == Some(true)].into_iter().chain(others);
+        if kinds.filter(|is_given| *is_given).count() != 1 {
+            return Err(Error::invalid(
+                "a step has one of `call = METHOD`, `query = METHOD`, `upgrade = true`, `put = PATH`, \
+                 `remove = PATH`, `request`, `stub`, `sent` and `advance`",
+            ));
+        }
+        let has_answer = call || query || request || self.sent.is_some();
+        let keys = [
+            ("as", self.signer.is_some(), call || query || request),
+            ("args", self.args.is_some(), call || query),
+            ("events", self.events.is_some(), call),
+            ("capsules", self.capsules.is_some(), call),
+            ("text", self.text.is_some(), self.put.is_some()),
+            ("status", self.status.is_some(), request || stub),
+            ("body", self.body.is_some(), request || stub),
+            ("expect", self.expect.is_some(), has_answer),
+            ("contains", self.contains.is_some(), has_answer),
+        ];
+        match keys.iter().find(|(_, is_given, fits)| *is_given && !fits) {
+            Some((key, ..)) => {
+                Err(Error::invalid(format!("this kind of step has no `{key}`: leave `{key}` out")))
             }
-            (None, None, Some(path)) if is_fine(&path) => Ok(Some(Action::Remove { path })),
+            None => Ok(()),
+        }
+    }
+
+    fn action(&self, signer: String) -> Result<Action> {
+        let args = self.args.clone().unwrap_or_else(|| Value::Object(Default::default()));
+        Ok(if let Some(method) = self.call.clone() {
+            Action::Call { method, args, signer, capsules: self.capsules.clone() }
+        } else if let Some(method) = self.query.clone() {
+            Action::Query { method, args, signer }
+        } else if let Some(line) = &self.request {
+            let (method, target) =
+                request_line(line, "POST /path", |it| it.starts_with('/').then(|| it.to_owned()))?;
+            Action::Request {
+                request: Request { method, target, body: self.body.clone(), status: self.status },
+                signer,
+            }
+        } else if let Some(line) = &self.stub {
+            let stub =
+                Stub { status: self.status.unwrap_or(200), body: text_of(self.body.as_ref()) };
+            Action::Stub { request: outside_request(line)?, stub }
+        } else if let Some(line) = &self.sent {
+            Action::Sent { request: outside_request(line)? }
+        } else if let Some(span) = &self.advance {
+            let unfit = |_| {
+                Error::invalid(format!("advance = {span:?}: write a time like \"90m\" or \"2d\""))
+            };
+            Action::Advance(humantime::parse_duration(span).map_err(unfit)?)
+        } else if self.upgrade.is_some() {
+            Action::Upgrade
+        } else {
+            self.on_capsule()?
+        })
+    }
+
+    fn on_capsule(&self) -> Result<Action> {
+        match (self.put.clone(), self.text.clone(), self.remove.clone()) {
+            (Some(path), Some(text), None) if path.starts_with('/') => {
+                Ok(Action::Put { path, text })
+            }
+            (None, None, Some(path)) if path.starts_with('/') => Ok(Action::Remove { path }),
             _ => Err(Error::invalid(
                 "a step for a capsule has only `put = \"/PATH\"` and `text`, or only \
                  `remove = \"/PATH\"`",
@@ -201,17 +281,11 @@ impl WrittenStep {
     }
 
     fn expected(self) -> Result<Expected> {
-        let is_upgrade = self.upgrade.is_some();
         match (self.expect, self.contains, self.fails) {
             (None, None, Some(text)) if self.events.is_none() => Ok(Expected::Failure(text)),
             (expect, contains, None) if expect.is_none() || contains.is_none() => {
                 let whole = expect.map(|value| (value, Extent::Whole));
                 let output = whole.or(contains.map(|value| (value, Extent::Part)));
-                if is_upgrade && output.is_some() {
-                    return Err(Error::invalid(
-                        "an upgrade has no answer: leave `expect` and `contains` out",
-                    ));
-                }
                 Ok(Expected::Success { output, events: self.events })
             }
             _ => Err(Error::invalid(
@@ -220,6 +294,24 @@ impl WrittenStep {
             )),
         }
     }
+}
+
+/// Reads a method and what follows it, as in `example`.
+fn request_line<T>(
+    line: &str,
+    example: &str,
+    read: impl Fn(&str) -> Option<T>,
+) -> Result<(Method, T)> {
+    let parts =
+        line.split_once(' ').and_then(|(method, rest)| Some((method.parse().ok()?, read(rest)?)));
+    parts.ok_or_else(|| {
+        Error::invalid(format!("{line:?}: is no request; write one like {example:?}"))
+    })
+}
+
+fn outside_request(line: &str) -> Result<String> {
+    let (method, url) = request_line(line, "POST https://bank.example/charges", address)?;
+    Ok(name_of(&method, &url))
 }
 
 #[cfg(test)]
@@ -249,9 +341,12 @@ mod tests {
             ("[[step]]\nargs = {}", "a step has one of `call"),
             ("[[step]]\ncall = \"x\"\ntimes = 1001", "use 1 to 1000"),
             ("[[step]]\nupgrade = false", "upgrade = true"),
-            ("[[step]]\nupgrade = true\nexpect = 1", "no answer"),
+            ("[[step]]\nupgrade = true\nexpect = 1", "leave `expect` out"),
             ("[[step]]\ncall = \"x\"\nas = \"bob\"", "not one of `signers`"),
-            ("[[step]]\nquery = \"x\"\nas = \"me\"", "leave `as` out"),
+            ("[[step]]\nupgrade = true\nas = \"me\"", "leave `as` out"),
+            ("[[step]]\nrequest = \"/a\"", "POST /path"),
+            ("[[step]]\nstub = \"GET bank\"", "https://bank.example"),
+            ("[[step]]\nadvance = \"soon\"", "90m"),
             ("[[step]]\nquery = \"x\"\nevents = []", "leave `events` out"),
             ("[[step]]\ncall = \"x\"\nexpect = 1\nfails = \"y\"", "one of `expect`"),
             ("[[step]]\ncall = \"x\"\nexpect = 1\ncontains = 1", "one of `expect`"),
@@ -259,7 +354,7 @@ mod tests {
             ("[[step]]\nquery = \"x\"\ncapsules = []", "leave `capsules` out"),
             ("[[step]]\nput = \"/a\"", "and `text`"),
             ("[[step]]\nput = \"a\"\ntext = \"\"", "/PATH"),
-            ("[[step]]\nremove = \"/a\"\ncall = \"x\"", "or only"),
+            ("[[step]]\nremove = \"/a\"\ncall = \"x\"", "a step has one of `call"),
             ("signers = [\"me\"]\n[[step]]\ncall = \"x\"", "is taken"),
             ("signers = [\"a b\"]\n[[step]]\ncall = \"x\"", "a b"),
         ] {

@@ -1,9 +1,12 @@
 //! Scenario tests, which check a built program's behaviour step by step.
 //!
 //! ```text
-//!   file      tests/*.toml: contract scenarios
+//!   file      tests/*.toml: scenarios of contracts and applications
 //!   run       runs the steps against a node in a temporary directory
 //!   capsules  the steps that put and remove capsules
+//!   outside   the stubs of outside HTTP, and what was sent to them
+//!   requests  the steps that send a request to an application
+//!   time      waits for later work, and advances the clock
 //!   actors    tests/*.yaml: actor scenarios, run without a node
 //!   compare   compares actual and expected values
 //! ```
@@ -12,10 +15,13 @@ pub mod actors;
 mod capsules;
 mod compare;
 mod file;
+mod outside;
+mod requests;
 mod run;
+mod time;
 
 pub use file::Scenario;
-pub use run::{Deployment, Done, Report, run};
+pub use run::{Deployment, Done, Report, Subject, run};
 
 use althing_protocol::{Result, file_error, if_exists};
 use std::{

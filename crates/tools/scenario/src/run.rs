@@ -4,26 +4,50 @@ use super::{
     Scenario, capsules,
     compare::{Extent, differences},
     file::{Action, Expected, OPERATOR, Step},
+    outside::Outside,
+    requests,
+    time::{POLL_INTERVAL, Time},
 };
-use althing_client::{Client, Endpoint, Options};
+use althing_client::{Client, Endpoint, Options, Token};
+use althing_extensions::api::{EXTENSION_LOGS, InstanceInput, Logs};
 use althing_node::{
     Config, InitOptions, Node, Overrides,
     api::realm::{Lines, PROGRAM_LOGS, PROGRAM_QUERY, ProgramLogsInput, QueryAnswer, QueryInput},
 };
 use althing_operations::{
     Freshness,
-    api::{GRANT_ADD, PROGRAM_CALL},
-    sys::{AddInput, CallInput, CallOutput, Emitted},
+    api::{GRANT_ADD, PROGRAM_CALL, ROLE_ADD},
+    sys::{AddInput, CallInput, CallOutput, Emitted, RoleInput},
 };
-use althing_protocol::{Error, Hash, ProgramId, Result, SecretKey, file_error};
+use althing_outbound::credentials::api::CREDENTIALS_STORE;
+use althing_protocol::{
+    AccessToken, Error, Hash, ProgramId, Result, SecretKey, TokenRole, file_error,
+};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
+use tokio::time::{Instant, sleep};
 
 /// The number of log lines shown for a failed step.
 const LOG_LINES: usize = 20;
 /// Response timeout. Generous, because a request may have to wait for compilation.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a `sent` step waits, since an extension may handle its events at any moment.
+const SENDING_MAX: Duration = Duration::from_secs(10);
+
+/// What a scenario tests.
+#[derive(Clone, Copy, Debug)]
+pub enum Subject<'a> {
+    /// A contract, on which every signer gets a grant.
+    Contract(&'a ProgramId),
+    /// An application, whose manifest says who may use it.
+    Application {
+        /// Its name.
+        name: &'a ProgramId,
+        /// The job types that its extension runs.
+        jobs: &'a [String],
+    },
+}
 
 /// Selects the package to deploy.
 #[derive(Clone, Copy, Debug)]
@@ -84,14 +108,14 @@ pub struct Done {
     pub log: Vec<String>,
 }
 
-/// Runs `scenario` with `program` in a temporary realm under `out`, where compiled images are cached for the next run.
+/// Runs `scenario` with `subject` in a temporary realm under `out`, where compiled images are cached for the next run.
 /// `deploy` deploys a package to the realm's node.
 ///
 /// # Errors
 /// If the realm cannot run or the package cannot be deployed. Failed steps go into the report instead.
 pub async fn run(
     scenario: &Scenario,
-    program: &ProgramId,
+    subject: Subject<'_>,
     out: &Path,
     deploy: impl AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>,
 ) -> Result<Report> {
@@ -102,9 +126,10 @@ pub async fn run(
     let options =
         InitOptions { dir: data.clone(), name: "scenario".into(), founder, settings: Vec::new() };
     let operator = althing_node::init(&options)?.local.to_string();
-    let kept = out.join("compiled");
-    let cache = data.join("realm/cache");
-    move_cache(&kept, &cache);
+    let caches = [("compiled", "realm/cache"), ("compiled-extensions", "extensions")];
+    let caches = caches.map(|(kept, cache)| (out.join(kept), data.join(cache)));
+    caches.iter().for_each(|(kept, cache)| move_cache(kept, cache));
+    let outside = Outside::begin();
     // Ignore settings in the user's environment, which are meant for other nodes.
     let overrides = Overrides {
         flags: vec![
@@ -116,13 +141,15 @@ pub async fn run(
     };
     let node = Node::start(Config::load(&data, &overrides)?).await?;
     let endpoint = Endpoint::discover(&data)?;
-    let ran = match Session::open(scenario, program, endpoint, deploy, operator).await {
+    let ran = match Session::open(scenario, subject, (&node, &outside), endpoint, deploy, operator)
+        .await
+    {
         Ok(session) => session.run(scenario).await,
         Err(error) => Err(error),
     };
     let stopped = node.shutdown().await;
     drop(node);
-    move_cache(&cache, &kept);
+    caches.iter().for_each(|(kept, cache)| move_cache(cache, kept));
     let report = ran?;
     stopped.map(|()| report)
 }
@@ -136,9 +163,19 @@ fn move_cache(from: &Path, to: &Path) {
     }
 }
 
+async fn grant_all(operator: &Client, key: &str, program: &ProgramId) -> Result<()> {
+    let (subject, program) = (format!("key:{key}"), program.to_string());
+    let grant = AddInput { subject, program, method: "*".into(), ..AddInput::default() };
+    operator.send(GRANT_ADD, &grant, Freshness::default()).await.map(drop)
+}
+
 /// Client connections and signer placeholders for one scenario run.
 struct Session<'a, D> {
     program: &'a ProgramId,
+    is_application: bool,
+    node: &'a Node,
+    outside: &'a Outside,
+    time: Time<'a>,
     endpoint: Endpoint,
     deploy: D,
     /// Clients keyed by signer name.
@@ -150,15 +187,24 @@ struct Session<'a, D> {
 impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
     async fn open(
         scenario: &Scenario,
-        program: &'a ProgramId,
+        subject: Subject<'a>,
+        (node, outside): (&'a Node, &'a Outside),
         endpoint: Endpoint,
         deploy: D,
         operator: String,
     ) -> Result<Self> {
+        let (program, jobs, is_application) = match subject {
+            Subject::Contract(program) => (program, &[][..], false),
+            Subject::Application { name, jobs } => (name, jobs, true),
+        };
         let options = Options { answer_timeout: RESPONSE_TIMEOUT, ..Options::default() };
         let own = Client::connect_with(&endpoint, None, options.clone()).await?;
         let mut names = vec![(format!("{{{OPERATOR}}}"), operator)];
         let mut clients = BTreeMap::new();
+        for (name, address) in &scenario.credentials {
+            let input = json!({ "name": name, "secret": address });
+            own.call(CREDENTIALS_STORE.name(), input, Freshness::default()).await?;
+        }
         let dir = scenario.path.parent().unwrap_or(Path::new(""));
         let earlier = scenario.from.as_ref().map(|from| dir.join(from));
         deploy(&endpoint, earlier.as_deref().map_or(Deployment::Built, Deployment::Earlier))
@@ -166,23 +212,38 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
         if scenario.steps.iter().any(|step| matches!(step.action, Action::Put { .. })) {
             capsules::grant(&own, program).await?;
         }
+        // Deterministic, so that failure messages are the same in every run.
+        let seed = |name: &str| Hash::of(name.as_bytes()).0;
         for name in &scenario.signers {
-            // Deterministic, so that failure messages are the same in every run.
-            let key = SecretKey::from_seed(Hash::of(name.as_bytes()).as_bytes());
+            let key = SecretKey::from_seed(&seed(name));
             let public = key.public().to_string();
-            let grant = AddInput {
-                subject: format!("key:{public}"),
-                program: program.to_string(),
-                method: "*".into(),
-                ..AddInput::default()
-            };
-            own.send(GRANT_ADD, &grant, Freshness::default()).await?;
-            let client = Client::connect_with(&endpoint, Some(key), options.clone()).await?;
-            clients.insert(name.clone(), client);
+            grant_all(&own, &public, program).await?;
+            clients.insert(
+                name.clone(),
+                Client::connect_with(&endpoint, Some(key), options.clone()).await?,
+            );
+            names.push((format!("{{{name}}}"), public));
+        }
+        for (name, roles) in &scenario.people {
+            let token = AccessToken::new(&seed(name), node.realm().id(), Vec::new());
+            let public = AccessToken::key_of(token.secret()).public().to_string();
+            for role in roles.iter().cloned().chain([TokenRole::Name(name).role()]) {
+                own.send(ROLE_ADD, &RoleInput { role, key: public.clone() }, Freshness::default())
+                    .await?;
+            }
+            if !is_application {
+                grant_all(&own, &public, program).await?;
+            }
+            let endpoint = Endpoint::new(&endpoint.url, Token::new(token.secret()));
+            clients.insert(
+                name.clone(),
+                Client::connect_with(&endpoint, None, options.clone()).await?,
+            );
             names.push((format!("{{{name}}}"), public));
         }
         clients.insert(OPERATOR.to_owned(), own);
-        Ok(Self { program, endpoint, deploy, clients, names })
+        let time = Time { realm: node.realm(), jobs };
+        Ok(Self { program, is_application, node, outside, time, endpoint, deploy, clients, names })
     }
 
     async fn run(&self, scenario: &Scenario) -> Result<Report> {
@@ -200,9 +261,10 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
         let program = self.program.to_string();
         let fresh = Freshness::default();
         let no_answer = |()| Got::default();
+        let by =
+            |signer: &str| if signer == OPERATOR { String::new() } else { format!(" as {signer}") };
         let (does, result) = match &step.action {
             Action::Call { method, args, signer, capsules } => {
-                let by = if signer == OPERATOR { String::new() } else { format!(" as {signer}") };
                 let input = CallInput {
                     program,
                     method: method.clone(),
@@ -211,14 +273,33 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
                     capsules: capsules.clone(),
                 };
                 let output = self.client(signer)?.send(PROGRAM_CALL, &input, fresh).await;
-                (format!("call {method}{by}"), output.map(Got::of_call))
+                (format!("call {method}{}", by(signer)), output.map(Got::of_call))
             }
-            Action::Query { method, args } => {
+            Action::Query { method, args, signer } => {
                 let args = Some(self.named(args));
                 let args_base64 = None;
                 let input = QueryInput { program, method: method.clone(), args, args_base64 };
-                let output = own.send(PROGRAM_QUERY, &input, fresh).await;
-                (format!("query {method}"), output.map(Got::of_query))
+                let output = self.client(signer)?.send(PROGRAM_QUERY, &input, fresh).await;
+                (format!("query {method}{}", by(signer)), output.map(Got::of_query))
+            }
+            Action::Request { request, signer } => {
+                let body =
+                    requests::send(self.node.address(), self.client(signer)?, &program, request)
+                        .await;
+                (
+                    format!("request {} {}{}", request.method, request.target, by(signer)),
+                    body.map(Got::of),
+                )
+            }
+            Action::Stub { request, stub } => {
+                self.outside.set(request, stub.clone());
+                (format!("stub {request}"), Ok(Got::default()))
+            }
+            Action::Sent { request } => {
+                (format!("sent {request}"), self.sent(request, &step.expected).await)
+            }
+            Action::Advance(span) => {
+                ("advance".to_owned(), self.time.advance(*span).await.map(no_answer))
             }
             Action::Upgrade => {
                 let upgraded = (self.deploy)(&self.endpoint, Deployment::Upgrade).await;
@@ -231,11 +312,23 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
                 (format!("remove {path}"), capsules::remove(own, path).await.map(no_answer))
             }
         };
+        let result = self.time.settle().await.and(result);
         let fuel = result.as_ref().ok().and_then(|got| got.fuel);
         let differences = self.judge(&step.expected, &result);
         let passed = differences.is_empty();
         let log = if passed { Vec::new() } else { self.log().await? };
         Ok(Done { line: step.line, does, passed, fuel, differences, log })
+    }
+
+    async fn sent(&self, request: &str, expected: &Expected) -> Result<Got> {
+        let end = Instant::now() + SENDING_MAX;
+        loop {
+            let sent = Ok(Got::of(self.outside.sent(request)));
+            if self.judge(expected, &sent).is_empty() || Instant::now() > end {
+                return sent;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
     }
 
     fn client(&self, signer: &str) -> Result<&Client> {
@@ -291,11 +384,23 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
     async fn log(&self) -> Result<Vec<String>> {
         let input =
             ProgramLogsInput { program: self.program.to_string(), after: 0, limit: Some(1_000) };
-        let Lines { lines } =
-            self.client(OPERATOR)?.send(PROGRAM_LOGS, &input, Freshness::default()).await?;
-        let last = &lines[lines.len().saturating_sub(LOG_LINES)..];
-        Ok(last.iter().map(|l| format!("{}: {}", l.level, l.text)).collect())
+        let own = self.client(OPERATOR)?;
+        let Lines { lines } = own.send(PROGRAM_LOGS, &input, Freshness::default()).await?;
+        let mut shown =
+            last_lines(lines.iter().map(|line| format!("{}: {}", line.level, line.text)));
+        if self.is_application {
+            let input =
+                InstanceInput { name: self.program.to_string(), ..InstanceInput::default() };
+            let Logs { lines, .. } = own.send(EXTENSION_LOGS, &input, Freshness::default()).await?;
+            shown.extend(last_lines(lines.iter().map(|line| format!("extension: {}", line.text))));
+        }
+        Ok(shown)
     }
+}
+
+fn last_lines(lines: impl ExactSizeIterator<Item = String>) -> Vec<String> {
+    let earlier = lines.len().saturating_sub(LOG_LINES);
+    lines.skip(earlier).collect()
 }
 
 /// The result of a step that succeeded.
@@ -308,6 +413,10 @@ struct Got {
 }
 
 impl Got {
+    fn of(output: Value) -> Self {
+        Self { output, ..Self::default() }
+    }
+
     fn of_call(CallOutput { output, output_base64, fuel, events, .. }: CallOutput) -> Self {
         Self { output: output.unwrap_or(output_base64.into()), fuel: Some(fuel), events }
     }

@@ -51,7 +51,8 @@ export class Request {
 
   text() {
     try {
-      return decode(this.body);
+      // Windows programs begin with a byte order mark.
+      return decode(this.body).replace(/^\ufeff/, "");
     } catch {
       throw new BadRequest("the request body is not valid text; send UTF-8");
     }
@@ -70,7 +71,12 @@ export class Request {
     if (/^multipart\//i.test(this.headers.get("content-type") ?? "")) {
       throw new BadRequest("multipart forms are not supported; send the form URL-encoded");
     }
-    return parseForm(this.text());
+    const text = this.text();
+    try {
+      return parseForm(text, decode);
+    } catch {
+      throw new BadRequest("the form is not valid text; percent-encode its fields as UTF-8");
+    }
   }
 
   #sender(header) {
@@ -80,14 +86,15 @@ export class Request {
 }
 
 /** The interpreter has no `URLSearchParams`. */
-function parseForm(text) {
+function parseForm(text, toText = decodeLossy) {
   const fields = text.replaceAll("+", " ").split("&").filter(Boolean);
-  return new Fields(fields.map((field) => splitOnce(field, "=").map(percentDecode)));
+  const decoded = (part) => percentDecode(part, toText);
+  return new Fields(fields.map((field) => splitOnce(field, "=").map(decoded)));
 }
 
-/** Unlike `decodeURIComponent`, this accepts a stray `%` and invalid UTF-8, as browsers do. */
-function percentDecode(text) {
-  return text.replace(/(?:%[0-9a-f]{2})+/gi, (run) => decodeLossy(fromLatin1(unescape(run))));
+/** Unlike `decodeURIComponent`, this accepts a stray `%`, as browsers do. */
+function percentDecode(text, toText = decodeLossy) {
+  return text.replace(/(?:%[0-9a-f]{2})+/gi, (run) => toText(fromLatin1(unescape(run))));
 }
 
 function splitOnce(text, separator) {

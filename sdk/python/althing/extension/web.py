@@ -94,9 +94,9 @@ class Request:
         return None if label is None else unquote(label)
 
     def text(self) -> str:
-        """Decodes the body as UTF-8."""
+        """Decodes the body as UTF-8, without a byte order mark."""
         try:
-            return self.body.decode()
+            return self.body.decode().removeprefix("\ufeff")
         except UnicodeDecodeError:
             raise BadRequest("the request body is not valid text; send UTF-8") from None
 
@@ -112,7 +112,12 @@ class Request:
         """Parses the body as a URL-encoded form."""
         if self.headers.get("content-type", "").lower().startswith("multipart/"):
             raise BadRequest("multipart forms are not supported; send the form URL-encoded")
-        return Fields(parse_qsl(self.text(), keep_blank_values=True))
+        try:
+            return Fields(parse_qsl(self.text(), keep_blank_values=True, errors="strict"))
+        except UnicodeDecodeError:
+            raise BadRequest(
+                "the form is not valid text; percent-encode its fields as UTF-8"
+            ) from None
 
 
 class Response:
@@ -142,6 +147,11 @@ class Response:
         """``value`` as JSON."""
         body = json.dumps(value, allow_nan=False).encode()
         return cls(body, status, {"content-type": "application/json"})
+
+    @classmethod
+    def file(cls, path: str) -> Self:
+        """The stored file at ``path``, of any size. The node streams it, and serves ranges."""
+        return cls(headers={"althing-file": quote(path)})
 
     @classmethod
     def redirect(cls, url: str, status: int = 303) -> Self:

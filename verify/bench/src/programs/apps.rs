@@ -140,7 +140,7 @@ fn install(bench: &Bench, node: &Node, app: &str) -> Result<Site> {
 }
 
 /// Opens the sign-in `url`, and returns the header lines with which a browser would continue.
-fn sign_in(address: &str, url: &str) -> Result<String> {
+pub(crate) fn sign_in(address: &str, url: &str) -> Result<String> {
     let parts = url.trim_start_matches("http://").split_once('/');
     let (host, target) = parts.context("a sign-in address without a path")?;
     let mut stream = TcpStream::connect(address)?;

@@ -3,7 +3,7 @@
 mod hook;
 mod open;
 
-pub(super) use open::sign_in_address;
+pub(super) use open::print_sign_in;
 
 use super::extension;
 use crate::prelude::*;

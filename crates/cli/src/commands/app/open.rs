@@ -55,8 +55,24 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     Ok(())
 }
 
+/// Prints a fresh sign-in address. The app is installed even if the node refuses one.
+pub(in crate::commands) async fn print_sign_in(remote: &Remote, name: &str) -> Outcome {
+    match sign_in_address(remote, name, None).await {
+        Ok(opened) => remote.out.item(&json!({ "app": name, "url": opened.url }), || {
+            format!(
+                "{name}: to sign in, open this within a minute, or run `althing app open {name}`:\n  {}",
+                printable(&opened.url)
+            )
+        }),
+        Err(error) => {
+            remote.out.note(&format!("no sign-in address: {}", error.message));
+            Ok(())
+        }
+    }
+}
+
 /// Asks for a single-use address of the app `name` that this machine can reach.
-pub(in crate::commands) async fn sign_in_address(
+async fn sign_in_address(
     remote: &Remote,
     name: &str,
     path: Option<String>,

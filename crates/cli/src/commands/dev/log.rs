@@ -14,7 +14,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(300);
 pub(super) struct Log {
     name: String,
     route: Route,
-    tail: Option<Tail>,
+    tasks: Option<Vec<String>>,
+    tails: Vec<Tail>,
 }
 
 enum Tail {
@@ -27,7 +28,7 @@ enum Tail {
 impl Log {
     /// Starts following the log, skipping existing lines.
     pub(super) async fn begin(remote: &Remote, version: &Version) -> Result<Self, Stop> {
-        let Version { name, route, .. } = version;
+        let Version { name, route, tasks, .. } = version;
         let tail = match route {
             Route::Program => Some(Tail::Program(program::Tail::new(name))),
             Route::Extension => Some(Tail::Extension(extension::Tail::new(name))),
@@ -35,12 +36,17 @@ impl Log {
             Route::Plugin => Some(Tail::Plugin(PluginTail::default())),
             Route::Transform => None,
         };
-        let mut log = Self { name: name.clone(), route: *route, tail };
+        let mut tails = Vec::from_iter(tail);
+        if let Some(tasks) = tasks {
+            tails.push(Tail::Program(program::Tail::new(name)));
+            tails.extend(tasks.iter().map(|task| Tail::Jobs(job::Tail::new(task))));
+        }
+        let mut log = Self { name: name.clone(), route: *route, tasks: tasks.clone(), tails };
         log.print_new_lines(remote, 0).await.map(|()| log)
     }
 
     pub(super) fn is_of(&self, version: &Version) -> bool {
-        (&self.name, self.route) == (&version.name, version.route)
+        (&self.name, self.route, &self.tasks) == (&version.name, version.route, &version.tasks)
     }
 
     /// Prints new lines until a permanent error occurs.
@@ -53,21 +59,23 @@ impl Log {
 
     /// Prints new log lines, limited to the last `wanted`.
     async fn print_new_lines(&mut self, remote: &Remote, wanted: usize) -> Outcome {
-        let printed = match &mut self.tail {
-            Some(Tail::Program(tail)) => tail.print_new_lines(remote, wanted).await,
-            Some(Tail::Extension(tail)) => tail.print_new_lines(remote, wanted).await,
-            Some(Tail::Jobs(tail)) => tail.print_new_lines(remote, wanted).await,
-            Some(Tail::Plugin(tail)) => tail.print_new_lines(remote, &self.name, wanted).await,
-            None => Ok(()),
-        };
-        match printed {
-            // The program may not be installed yet, and the node may restart.
-            Err(Stop::Failed(Error {
-                kind: Kind::NotFound | Kind::Unavailable | Kind::Exhausted,
-                ..
-            })) => Ok(()),
-            printed => printed,
+        for tail in &mut self.tails {
+            let printed = match tail {
+                Tail::Program(tail) => tail.print_new_lines(remote, wanted).await,
+                Tail::Extension(tail) => tail.print_new_lines(remote, wanted).await,
+                Tail::Jobs(tail) => tail.print_new_lines(remote, wanted).await,
+                Tail::Plugin(tail) => tail.print_new_lines(remote, &self.name, wanted).await,
+            };
+            match printed {
+                // The program may not be installed yet, and the node may restart.
+                Err(Stop::Failed(Error {
+                    kind: Kind::NotFound | Kind::Unavailable | Kind::Exhausted,
+                    ..
+                })) => {}
+                printed => printed?,
+            }
         }
+        Ok(())
     }
 }
 

@@ -30,9 +30,10 @@ the node. If a build or an upgrade fails, the old version keeps running.
 
 A plugin goes to the node of this machine. A task's log is that of its jobs. A transform needs
 --prefix, and has no log: if it fails, the error of the read says why. --grant, --yes, --set and
---unset are for extensions.
+--unset are for applications and extensions.
 
-For a web app, the command also watches its static files, and prints an address that signs you in.
+For an application or a web app, the command also watches its static files, and prints an address
+that signs you in. An application's log has the lines of all its parts, on all members.
 
 Examples:
   althing dev
@@ -68,6 +69,8 @@ struct Version {
     name: String,
     route: Route,
     file: PathBuf,
+    /// For an application, the job types of its tasks.
+    tasks: Option<Vec<String>>,
     /// Hash of the file and the manifest.
     hash: Hash,
 }
@@ -145,7 +148,8 @@ async fn build(dir: &Path) -> Result<Version> {
     };
     let read = |path: &Path| fs::read(path).map_err(|it| crate::values::file_error(path, &it));
     let hash = Hash::of(&[read(&file)?, read(&dir.join("althing.toml"))?].concat());
-    Ok(Version { name: project.name().to_owned(), route, file, hash })
+    let tasks = project.manifest().is_application.then(|| project.task_names()).transpose()?;
+    Ok(Version { name: project.name().to_owned(), route, file, tasks, hash })
 }
 
 /// Checks the flags against the program kind. Errors are fatal, because editing the sources cannot fix them.
@@ -175,7 +179,7 @@ async fn install(context: &Context, remote: &Remote, version: &Version, args: &A
             context.refuse_key("changes of extensions")?;
             let installed = extension::install::file(remote, file, &args.choices).await?;
             if extension::served(&installed).is_some() {
-                print_sign_in(remote, name).await?;
+                app::print_sign_in(remote, name).await?;
             }
         }
         Route::Task => {
@@ -189,20 +193,4 @@ async fn install(context: &Context, remote: &Remote, version: &Version, args: &A
         }
     }
     Ok(())
-}
-
-/// Prints a fresh sign-in address. The app is installed even if the node refuses one.
-async fn print_sign_in(remote: &Remote, name: &str) -> Outcome {
-    match app::sign_in_address(remote, name, None).await {
-        Ok(opened) => remote.out.item(&json!({ "app": name, "url": opened.url }), || {
-            format!(
-                "{name}: to sign in, open this within a minute, or run `althing app open {name}`:\n  {}",
-                printable(&opened.url)
-            )
-        }),
-        Err(error) => {
-            remote.out.note(&format!("no sign-in address: {}", error.message));
-            Ok(())
-        }
-    }
 }

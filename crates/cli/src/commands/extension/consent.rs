@@ -42,6 +42,10 @@ fn choice(text: &str) -> Result<Choice, &'static str> {
 }
 
 impl Answers {
+    pub(super) fn allowing_all() -> Self {
+        Self { grant: Some(Choice::All), yes: true }
+    }
+
     /// Returns a copy that never prompts and denies any request not allowed by a flag.
     pub(super) fn unattended(&self) -> Self {
         Self { grant: self.grant.clone().or(Some(Choice::Numbers(Vec::new()))), yes: self.yes }

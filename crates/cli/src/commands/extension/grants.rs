@@ -92,7 +92,12 @@ pub(super) async fn revoke(context: &Context, args: &Revoke) -> Outcome {
 
 fn permit(method: &str, prefix: Option<&str>) -> Result<Permit> {
     let ((program, method), prefix) = (split(method)?, prefix.unwrap_or_default());
-    Ok(Permit { program: program.into(), method: method.into(), prefix: prefix.into() })
+    Ok(Permit {
+        program: program.into(),
+        method: method.into(),
+        prefix: prefix.into(),
+        for_contract: false,
+    })
 }
 
 pub(super) async fn rekey(context: &Context) -> Outcome {

@@ -82,6 +82,16 @@ pub(in crate::commands) struct Choices {
 }
 
 impl Choices {
+    /// The choices for a temporary realm.
+    pub(in crate::commands) fn allowing_all() -> Self {
+        Self { answers: Answers::allowing_all(), set: Vec::new(), unset: Vec::new() }
+    }
+
+    /// Whether a flag was given.
+    pub(in crate::commands) fn is_given(&self) -> bool {
+        self.answers != Answers::default() || !self.settings().is_empty()
+    }
+
     /// Returns the setting changes, with `None` for a reset.
     pub(super) fn settings(&self) -> BTreeMap<String, Option<String>> {
         let unset = self.unset.iter().map(|key| (key.clone(), None));
@@ -123,7 +133,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 }
 
 /// The realm names only the first grant that is missing, but an installation needs several.
-fn explain_denial(mut error: Error) -> Error {
+pub(super) fn explain_denial(mut error: Error) -> Error {
     if error.is(Cause::OwnersOnly) {
         error.message += ". Only owners install extensions, and they need sys/delete too. \
                           To make a token with '*/*' an owner, run: \
@@ -132,7 +142,7 @@ fn explain_denial(mut error: Error) -> Error {
     error
 }
 
-fn describe(context: &Context, package: &Package) -> Outcome {
+pub(super) fn describe(context: &Context, package: &Package) -> Outcome {
     let Package { manifest, image, hash, signature, .. } = package;
     let hash = hash.to_string();
     let publisher = signature.as_ref().map(|signed| &signed.publisher);

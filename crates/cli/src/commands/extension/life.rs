@@ -16,7 +16,8 @@ const ID_DIGITS_MIN: usize = 6;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without --to, the extension goes back to the version before the current one. The current version is
-kept, so the same command goes forward again. An app gets the visitors and hooks of that version.")]
+kept, so the same command goes forward again. An app gets the visitors and hooks of that version,
+and an application also its contract and tasks, unless the contract has migrated its data since.")]
 pub(crate) struct Rollback {
     /// The extension
     name: String,
@@ -103,6 +104,7 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     let grants = grants.len();
     let mut parts =
         format!("{} and {}", counted(versions as u64, "version"), counted(grants as u64, "grant"));
+    let has_contract = active.as_ref().is_some_and(|version| version.has_contract);
     if active.is_some_and(|version| version.http.is_some()) {
         parts += &ending_access(&remote, name, &visitors).await?;
     }
@@ -124,6 +126,11 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
         context.out.note(&format!(
             "its data ({}) stays; to delete that too, run: althing extension erase {name}",
             counted(stored.keys, "key")
+        ));
+    }
+    if has_contract {
+        context.out.note(&format!(
+            "its contract stays disabled, with its data; to delete that too, run: althing program remove {name}"
         ));
     }
     context.out.show(&document, || format!("{name}: deleted, with {parts}"))

@@ -1,5 +1,6 @@
 //! `althing extension`: guests that act on the realm with a key and grants of their own.
 
+pub(super) mod application;
 mod bare;
 mod consent;
 mod data;
@@ -13,6 +14,7 @@ mod source;
 mod web;
 
 pub(super) use journal::Tail;
+pub(super) use source::Files;
 pub(super) use web::served;
 
 use super::{deploy, new, word};
@@ -137,6 +139,9 @@ fn problems(extension: &Extension) -> impl Iterator<Item = String> {
         trouble.as_deref().map(|trouble| printable(trouble).into_owned()),
         staged.as_ref().map(waits),
         needs_rekey.then(|| "an old key still has its grants; run: althing extension rekey".into()),
+        extension.lacks_contract.then(|| {
+            format!("its contract is disabled, or has another version; run: althing extension reload {name}")
+        }),
     ];
     let missing = extension.missing.iter().map(|line| printable(line).into_owned());
     lines.into_iter().flatten().chain(missing).map(move |line| format!("{name}: {line}"))

@@ -16,7 +16,7 @@ use std::{
 
 /// Overrides for a component's manifest, signature and name, as in `althing deploy`.
 #[derive(Debug, Default, clap::Args)]
-pub(super) struct Files {
+pub(in crate::commands) struct Files {
     /// The package's manifest [default: the component with the extension .toml]
     #[arg(long, value_name = "FILE")]
     pub manifest: Option<PathBuf>,

@@ -105,6 +105,12 @@ pub(super) async fn uninstall(context: &Context, args: Uninstall) -> Outcome {
     context.out.show(&document, || format!("{name}: removed"))
 }
 
+/// Reads the task `name` for the package of an application. Blocks.
+pub(crate) fn as_part(file: &Path, name: &str) -> Result<althing_extensions::Task> {
+    let Package { bytes, metadata, .. } = Package::read(file, Some(name.to_owned()))?;
+    Ok(althing_extensions::Task { image: bytes, metadata })
+}
+
 struct Package {
     name: ProgramId,
     bytes: Vec<u8>,

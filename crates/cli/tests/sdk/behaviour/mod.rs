@@ -31,8 +31,8 @@ fn languages_guide_has_a_column_for_each_template() {
     };
     let languages =
         |kind: String| names(&kind).into_iter().map(move |language| format!("{kind}/{language}"));
-    // `web` holds variants of the extension templates.
-    let kinds = names("").into_iter().filter(|name| name != "web");
+    // `web` holds variants of the extension templates, and `app` bundles of the other kinds.
+    let kinds = names("").into_iter().filter(|name| name != "web" && name != "app");
     let templates: BTreeSet<_> = kinds.flat_map(languages).collect();
     let columns = page::columns().into_iter().filter(|column| !column.switches_wasi_off);
     let columns = columns.map(|it| format!("{}/{}", it.kind.name(), it.language.name()));

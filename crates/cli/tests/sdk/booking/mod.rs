@@ -17,7 +17,7 @@ const STORED: &str = "\u{feff}id,member,machine,start,end,euros,paid\r
 ";
 
 fn example(file: &str) -> String {
-    read(&format!("docs/examples/booking/{file}"))
+    read(&format!("docs/examples/{file}"))
 }
 
 /// Makes the project `name` from a template, with `files` in the place of its sources and tests. Returns its folder.
@@ -44,14 +44,16 @@ fn bank() -> ModelServer {
 
 fn install_desk(user: &User, bank: &ModelServer) {
     let origin = bank.origin();
-    let manifest = example("desk/althing.toml")
-        .replace("bank.example\"]", &format!("{origin}\"]\nprivate_addresses = true"))
-        // The mock serves only this path.
-        .replace("https://bank.example/charges", &format!("{origin}/v1/chat/completions"));
+    // The mock serves only this path.
+    let manifest = format!(
+        "name = 'desk'\nversion = '1'\njobs = ['charge']\nsettings.bank = '{origin}/v1/chat/completions'\n\
+         [[grants]]\noperations = ['action:http.request.v1']\nallowed_domains = ['POST {origin}']\n\
+         private_addresses = true\nreason = 'To charge.'"
+    );
     let files = [
         ("althing.toml", manifest),
-        ("app.js", example("desk/app.js")),
-        ("tests/app.test.js", example("desk/app.test.js")),
+        ("app.js", example("booking/extension/app.js")),
+        ("tests/app.test.js", example("booking/extension/tests/app.test.js")),
     ];
     let folder = project(user, ["extension", "desk", "js"], &files);
     user.says(&["test", &folder]);
@@ -66,7 +68,7 @@ fn error_of(house: &House, line: &str) -> Value {
 
 fn import(house: &House) {
     let line = "program import rules bookings old.csv --number-from 1";
-    let csv = example("bookings.csv");
+    let csv = example("booking-rules/bookings.csv");
     house.user.write("old.csv", &csv.replace("7.5", "seven"));
     house.ends(line, 2, "line 3: column euros");
     house.user.write("old.csv", &csv);
@@ -111,6 +113,7 @@ fn play(language: &str, files: &[(&str, String)]) {
         (export().replace("4,eve,saw,100,110,2.5,false\r\n", "") == STORED).then_some(())
     });
     house.soon("job show 1", "bank: has answered 500");
+    house.soon("status", "A job of the program rules is failing");
     house.says("job cancel 1");
     until("Eve's booking is undone", || (export() == STORED).then_some(()));
 
@@ -128,17 +131,20 @@ fn play(language: &str, files: &[(&str, String)]) {
 
 #[test]
 fn javascript() {
-    play("js", &[("app.js", example("app.js")), ("tests/app.test.js", example("app.test.js"))]);
+    let files = ["app.js", "tests/app.test.js"];
+    play("js", &files.map(|file| (file, example(&format!("booking/contract/{file}")))));
 }
 
 #[test]
 fn python() {
-    let tests =
-        [("tests/__init__.py", String::new()), ("tests/test_app.py", example("test_app.py"))];
-    play("python", &[&[("app.py", example("app.py"))], &tests[..]].concat());
+    let tests = [
+        ("tests/__init__.py", String::new()),
+        ("tests/test_app.py", example("booking-rules/test_app.py")),
+    ];
+    play("python", &[&[("app.py", example("booking-rules/app.py"))], &tests[..]].concat());
 }
 
 #[test]
 fn rust() {
-    play("rust", &[("src/lib.rs", example("lib.rs"))]);
+    play("rust", &[("src/lib.rs", example("booking-rules/lib.rs"))]);
 }

@@ -4,7 +4,7 @@
 
 use super::{Contracts, Run, Work, streams::Handles};
 use crate::{Context, LogLine, capsules::CallCapsules};
-use althing_protocol::{Error, Result, limits};
+use althing_protocol::{Error, Result, SYS, limits};
 use althing_sandbox::{
     self as sandbox, CallContext, Callee, Deadline, Deleted, Export, HostError, HostResult, Level,
     Observed, Order, Page, Pair, Range,
@@ -127,14 +127,17 @@ impl sandbox::Host for ContractHost {
         callee: Callee<'_>,
         fuel: u64,
     ) -> HostResult<(Result<Vec<u8>>, u64)> {
+        self.work.consult(callee.program);
         self.nested(callee, fuel)
     }
 
     fn holds(&mut self) -> HostResult<&mut dyn sandbox::Holds> {
+        self.work.consult(SYS);
         Ok(self)
     }
 
     fn streams(&mut self) -> HostResult<&mut dyn sandbox::Streams> {
+        self.work.consult(SYS);
         Ok(self)
     }
 
@@ -147,11 +150,19 @@ impl sandbox::Host for ContractHost {
     }
 
     fn person(&mut self) -> HostResult<Option<sandbox::Person>> {
+        self.note_asks_who();
         Ok(self.calling_person()?)
     }
 
     fn has_role(&mut self, role: &str) -> HostResult<bool> {
+        self.note_asks_who();
         Ok(self.caller_has_role(role)?)
+    }
+
+    fn note_asks_who(&mut self) {
+        if let Some(consulted) = &mut self.work.consulted {
+            consulted.is_personal = true;
+        }
     }
 
     fn cursor(&self) -> Option<&str> {

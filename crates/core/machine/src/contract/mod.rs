@@ -10,7 +10,7 @@ mod streams;
 mod tables;
 
 use crate::{
-    Contents, Context, Fault, Halt, Images,
+    Consulted, Contents, Context, Fault, Halt, Images,
     actor::TopicCache,
     capsules::CallCapsules,
     context::{Events, Logs},
@@ -41,11 +41,26 @@ pub(crate) struct Work {
     pub(crate) nested: u32,
     /// Set only when the run is being explained.
     pub(crate) trace: Option<Box<Trace>>,
+    /// Set only for a query outside an entry.
+    pub(crate) consulted: Option<Consulted>,
 }
 
 impl Work {
     pub(crate) fn new(scope: Scope) -> Self {
-        Self { scope, events: Events::default(), logs: Logs::default(), nested: 0, trace: None }
+        Self {
+            scope,
+            events: Events::default(),
+            logs: Logs::default(),
+            nested: 0,
+            trace: None,
+            consulted: None,
+        }
+    }
+
+    fn consult(&mut self, source: &str) {
+        if let Some(consulted) = &mut self.consulted {
+            consulted.add(source);
+        }
     }
 
     /// Moves the work out for a callee. The caller must put the callee's returned work back.
@@ -146,7 +161,8 @@ impl Contracts {
         let compiled = self.compiled(&image)?;
         let run = Run::new(program, method, args, &context, &image, &compiled);
         let run = Run { export: Export::Query, deadline: Some(deadline), ..run };
-        Ok(self.run(Work::new(Scope::new(view)), context, run)?)
+        let work = Work { consulted: Some(Consulted::of(program)), ..Work::new(Scope::new(view)) };
+        Ok(self.run(work, context, run)?)
     }
 
     pub(crate) fn compiled(&self, image: &v1::ImageInfo) -> Result<Arc<sandbox::Image>, Halt> {
@@ -251,6 +267,7 @@ fn run_within(call: &mut native::Call<'_>, run: Run<'_>) -> Result<Vec<u8>, Faul
         logs: mem::take(call.guests.logs),
         nested: *call.guests.nested,
         trace: call.guests.trace.take(),
+        consulted: None,
     };
     let (work, finished) = call.guests.contracts.run(work, call.context.clone(), run)?;
     *call.scope = work.scope;

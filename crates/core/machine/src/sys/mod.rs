@@ -143,7 +143,7 @@ impl Args {
             Self::Delete(delete) => kv::check_key(&delete.key),
             Self::CompareAndSwap(args) => kv::check_swap(args),
             Self::SessionOpen(open) => sessions::check(open),
-            Self::Grant(grant) => crate::grants::check_grant(grant),
+            Self::Grant(grant) => crate::grants::check_grant(grant, semantics),
             Self::RoleAdd(member) | Self::RoleRemove(member) => grants::check_member(member),
             Self::Stage(stage) => programs::check(stage),
             Self::Rollback(args) => programs::check_rollback(args),

@@ -23,8 +23,15 @@ const TRUE: u8 = 3;
 const NUMBER: u8 = 4;
 const TEXT: u8 = 5;
 
+const KEYSPACE_END: &str = ".tables";
+
 pub(crate) fn keyspace(program: &str) -> String {
-    format!("{program}.tables")
+    format!("{program}{KEYSPACE_END}")
+}
+
+/// The program whose tables are in `keyspace`.
+pub(crate) fn program_of(keyspace: &str) -> Option<&str> {
+    keyspace.strip_suffix(KEYSPACE_END)
 }
 
 pub(super) fn count(table: &str) -> Vec<u8> {

@@ -17,7 +17,7 @@ mod write;
 
 pub(crate) use declare::{change, check_migrated, declare};
 pub(crate) use import::Import;
-pub(crate) use layout::keyspace;
+pub(crate) use layout::{keyspace, program_of};
 pub use read::{RowPage, RowRange};
 
 use crate::{

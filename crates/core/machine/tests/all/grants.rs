@@ -2,7 +2,7 @@
 
 use crate::common::{World, failure, founder, grant, key, output};
 use althing_machine::Machine;
-use althing_protocol::{Kind, sys, v1};
+use althing_protocol::{Kind, grant::visitors_of, sys, v1};
 use althing_state::Key;
 use std::sync::Arc;
 
@@ -182,4 +182,37 @@ fn a_table_that_follows_each_change_equals_one_that_is_loaded() {
         world.run(&founder(), instruction);
         check(&world);
     }
+}
+
+#[test]
+fn the_visitors_of_an_app_may_use_its_contract_and_no_other() {
+    let of_visitors = |program: &str| v1::Grant {
+        subject: visitors_of("shop"),
+        ..grant(&founder(), program, "book", "")
+    };
+    let mut world = World::new();
+    let [ann, ben] = [key(2), key(3)];
+    world.grant(of_visitors("shop"));
+    let visit = world.grant(grant(&ann, "app", "visit", "shop/"));
+    world.grant(grant(&ben, "app", "visit", "diary/"));
+    let kind = |world: &mut World, who, method: &str| {
+        let call = v1::Instruction {
+            program_id: "shop".into(),
+            method: method.into(),
+            ..Default::default()
+        };
+        failure(&world.run(who, call)).kind
+    };
+    // No such program is deployed, which only those learn who may call it.
+    assert_eq!(kind(&mut world, &ann, "book"), Kind::NotFound);
+    assert_eq!(kind(&mut world, &ann, "logs"), Kind::Denied);
+    assert_eq!(kind(&mut world, &ben, "book"), Kind::Denied);
+    world.grant(grant(&ann, "sys", "put", "/ann"));
+    output(&world.run(&founder(), sys::revoke(visit)));
+    assert_eq!(kind(&mut world, &ann, "book"), Kind::Denied);
+
+    for program in ["diary", "sys", "*"] {
+        failure(&world.run(&founder(), sys::grant(&of_visitors(program))));
+    }
+    failure(&World::founded_at(3).run(&founder(), sys::grant(&of_visitors("shop"))));
 }

@@ -97,5 +97,18 @@ async fn tick(core: &Arc<Core>) -> Result<()> {
     applied.map_err(|_| stopped("it is shutting down"))?.map(drop)
 }
 
+impl crate::Realm {
+    /// When the state next has work to do by itself.
+    pub async fn next_due(&self) -> Result<Due> {
+        due(&self.core).await
+    }
+
+    /// Sets the log's clock forward to `us`, for good. Only for the throwaway realm of a test, on its leader.
+    pub async fn skip_time_to(&self, us: u64) -> Result<()> {
+        self.core.clock.saw(us);
+        tick(&self.core).await
+    }
+}
+
 #[cfg(test)]
 mod tests;

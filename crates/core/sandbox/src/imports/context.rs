@@ -23,11 +23,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 pub(super) fn define(context: &mut LinkerInstance<'_, State>) -> Result<()> {
-    offer_field(context, "context.caller", |call| match &call.caller {
+    offer_identity(context, "context.caller", |call| match &call.caller {
         Caller::Key(key) => Subject::Key(key.to_vec()),
         Caller::Program(program) => Subject::Program(program.clone()),
     })?;
-    offer_field(context, "context.author", |call| call.author.to_vec())?;
+    offer_identity(context, "context.author", |call| call.author.to_vec())?;
     offer_field(context, "context.index", |call| call.index)?;
     offer_field(context, "context.timestamp-us", |call| call.timestamp_us)?;
     offer_field(context, "context.seed", |call| call.seed.to_vec())?;
@@ -41,5 +41,17 @@ fn offer_field<T: Lower + 'static>(
 ) -> Result<()> {
     offer_plain(context, name, fuel::CONTEXT, move |on, (): ()| {
         Ok(read(on.store.data().host.context()))
+    })
+}
+
+fn offer_identity<T: Lower + 'static>(
+    context: &mut LinkerInstance<'_, State>,
+    name: &'static str,
+    read: impl Fn(&CallContext) -> T + Send + Sync + 'static,
+) -> Result<()> {
+    offer_plain(context, name, fuel::CONTEXT, move |on, (): ()| {
+        let host = &mut on.store.data_mut().host;
+        host.note_asks_who();
+        Ok(read(host.context()))
     })
 }

@@ -4,7 +4,7 @@ mod headers;
 pub(crate) mod store;
 
 use crate::Apps;
-use crate::relay::{Access, absolute_uri, relay};
+use crate::relay::{Access, absolute_uri, ask_app, relay};
 use althing_context::records::check_name;
 use althing_extensions::Sender;
 use althing_protocol::{Error, Result};
@@ -91,8 +91,8 @@ impl Apps {
             installation: app.installation,
             hash,
         };
-        let mut response =
-            relay(&self.extensions, address.app, sender, Arc::new(access), request).await?;
+        let response = ask_app(&self.extensions, address.app, sender, request);
+        let mut response = relay(Arc::new(access), response.map(Ok)).await?;
         headers::confine_response(response.headers_mut());
         Ok(response)
     }

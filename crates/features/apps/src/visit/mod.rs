@@ -4,6 +4,7 @@ mod cookies;
 mod failover;
 mod isolation;
 mod pages;
+mod routes;
 pub(crate) mod sessions;
 mod sign_in;
 
@@ -11,10 +12,9 @@ pub use pages::error_page;
 pub(crate) use sign_in::SIGN_IN;
 
 use crate::relay::{Access, absolute_uri, relay};
-use crate::{AppHost, Apps};
+use crate::{AppHost, Apps, Gateway};
 use althing_context::titles::TitleKind;
-use althing_extensions::{Sender, visit_grant};
-use althing_operations::Caller;
+use althing_extensions::{App, Sender};
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::Realm;
 use axum::http::{HeaderMap, request::Parts};
@@ -24,16 +24,10 @@ use futures::{FutureExt as _, future::BoxFuture};
 use sessions::Visitor;
 use std::sync::Arc;
 
-/// The node's knowledge of tokens.
-pub trait Tokens: Send + Sync {
-    /// The name under which apps know `caller`, or `None` if this node does not accept its token.
-    fn visitor_id(&self, caller: &Caller) -> Option<String>;
-}
-
 /// One request to an app's host.
 struct Visit {
     apps: Arc<Apps>,
-    tokens: Arc<dyn Tokens>,
+    gateway: Arc<dyn Gateway>,
     host: AppHost,
     is_encrypted: bool,
 }
@@ -41,28 +35,26 @@ struct Visit {
 struct Session {
     cookie: String,
     visitor: Visitor,
+    app: App,
 }
 
 impl Apps {
     /// Serves any request to `host`. An unencrypted one must come from this machine.
     pub async fn visit(
         self: &Arc<Self>,
-        tokens: Arc<dyn Tokens>,
+        gateway: Arc<dyn Gateway>,
         host: AppHost,
         is_encrypted: bool,
         request: Request,
     ) -> Response {
-        let visit = Visit { apps: Arc::clone(self), tokens, host, is_encrypted };
+        let visit = Visit { apps: Arc::clone(self), gateway, host, is_encrypted };
         visit.serve(request).await.unwrap_or_else(|error| error_page(&error))
     }
 }
 
-/// Whether `key` may visit `app`. A grant to `any` does not count, since it would let in the guests of shared links.
 pub(crate) fn may_visit(realm: &Realm, key: &PublicKey, app: &str) -> Result<bool> {
-    let grantee = realm.grantee(key)?;
-    let need = visit_grant(app);
-    let is_invited = grantee.grants().any(|grant| grant.subject != "any" && grant.covers(&need));
-    Ok(is_invited && grantee.is_named() && grantee.may(&need))
+    let (grants, now_us) = realm.grants()?;
+    Ok(grants.may_visit(key, app, now_us) && realm.grantee(key)?.is_named())
 }
 
 impl Visit {
@@ -88,11 +80,19 @@ impl Visit {
         let key = session.visitor.caller().key;
         let title = TitleKind::Person.get(&self.apps.node.realm.local_view(), &key.to_string())?;
         let sender = Sender::Visitor { name: title.unwrap_or_else(|| id.clone()), id, key };
-        let extensions = Arc::clone(&self.apps.extensions);
-        let app = self.host.app.clone();
+        let needs_device = routes::contract_route(&head).is_some()
+            || isolation::is_navigation(&head.method, &head.headers);
+        let mut device = None;
+        if session.app.has_contract && needs_device {
+            device = self.apps.device(&key, &session.app).boxed().await?;
+            if device.is_none() {
+                return self.turn_away(&head).await;
+            }
+        }
         let access = Arc::new(VisitAccess { visit: self, session });
-        let mut response =
-            relay(&extensions, &app, sender, access, Request::from_parts(head, body)).await?;
+        let VisitAccess { visit, session } = &*access;
+        let response = visit.route(&session.app, sender, device, Request::from_parts(head, body));
+        let mut response = relay(Arc::clone(&access) as _, response).await?;
         isolation::confine_response(response.headers_mut());
         isolation::default_to_text(&mut response);
         Ok(response)
@@ -107,13 +107,13 @@ impl Visit {
         };
         let app = self.apps.find(&self.host.app).await?;
         let is_for_app = visitor.app == app.name && visitor.installation == app.installation;
-        Ok(is_for_app.then(|| Session { cookie: cookie.to_owned(), visitor }))
+        Ok(is_for_app.then(|| Session { cookie: cookie.to_owned(), visitor, app }))
     }
 
     /// Checks the visitor's token and grant, and returns their id.
     fn id_of(&self, visitor: &Visitor) -> Result<String> {
         let caller = visitor.caller();
-        let id = self.tokens.visitor_id(&caller).ok_or_else(|| {
+        let id = self.gateway.visitor_id(&caller).ok_or_else(|| {
             Error::denied(
                 "your token was revoked, has expired, or is only for another machine; ask an owner for a new one",
             )
@@ -174,6 +174,7 @@ impl Access for VisitAccess {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use althing_extensions::visit_grant;
     use althing_protocol::v1::Grant;
     use althing_test_host::{OWNER, TestHost, key};
 

@@ -6,6 +6,14 @@ use wasmtime::{
     component::{ComponentType, Linker, Lower},
 };
 
+/// These drafts differ only in their names.
+pub(super) const INTERFACES: [&str; 4] = [
+    "wasi:config/store@0.2.0-rc.1",
+    "wasi:config/store@0.2.0-draft",
+    "wasi:config/store@0.2.0-draft-2024-09-27",
+    "wasi:config/runtime@0.2.0-draft",
+];
+
 #[derive(ComponentType, Lower)]
 #[component(variant)]
 #[allow(dead_code, reason = "reading a setting cannot fail, but the signatures need this type")]
@@ -20,9 +28,11 @@ type Store<'a> = StoreContextMut<'a, AppState>;
 type Reply<T> = wasmtime::Result<(Result<T, ConfigError>,)>;
 
 pub(super) fn define(linker: &mut Linker<AppState>) -> wasmtime::Result<()> {
-    let mut interface = linker.instance("wasi:config/store@0.2.0-rc.1")?;
-    interface.func_wrap("get", get)?;
-    interface.func_wrap("get-all", get_all)
+    INTERFACES.iter().try_for_each(|name| {
+        let mut interface = linker.instance(name)?;
+        interface.func_wrap("get", get)?;
+        interface.func_wrap("get-all", get_all)
+    })
 }
 
 fn get(store: Store<'_>, (key,): (String,)) -> Reply<Option<String>> {

@@ -1,23 +1,19 @@
-//! An app's static files.
-//!
-//! They travel in a top-level custom section of the component, so signatures, versions and backups cover them. The
-//! section is a sequence of names and contents, each preceded by its length in LEB128.
+//! An app's static files. They travel in a section of its component.
 
-use crate::HttpBody;
+use super::bodies::whole;
+use crate::{HttpBody, section};
 use althing_protocol::{Error, Hash, Result, limits::IMAGE_BYTES_MAX};
 use bytes::Bytes;
-use headers::{ETag, HeaderMapExt, IfNoneMatch};
+use headers::{AcceptRanges, ContentRange, ETag, HeaderMapExt, IfNoneMatch, IfRange};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
-use http_body_util::{BodyExt, Full};
 use percent_encoding::percent_decode_str;
-use std::{collections::BTreeMap, ops::Range};
-use wasm_encoder::{ComponentSection, CustomSection, Encode};
-use wasmparser::{BinaryReader, BinaryReaderError, Parser};
+use std::{
+    collections::BTreeMap,
+    ops::{Bound, Range},
+};
+use wasmparser::Parser;
 
 const SECTION: &str = "althing:files@1";
-const CUSTOM_SECTION_ID: u8 = 0;
-/// The magic number and the version.
-const PREAMBLE_BYTES: usize = 8;
 const INDEX: &str = "index.html";
 
 /// The static files of one version of an app.
@@ -28,13 +24,6 @@ struct StaticFile {
     content: Bytes,
     content_type: HeaderValue,
     etag: ETag,
-}
-
-/// A section of files within a component.
-struct FilesSection<'a> {
-    /// Includes the section's header.
-    range: Range<usize>,
-    content: BinaryReader<'a>,
 }
 
 impl StaticFiles {
@@ -56,19 +45,9 @@ impl StaticFiles {
             ));
         }
         check_totals(files.len(), files.values().map(Vec::len).sum())?;
-        if let Some(range) = find(&component).map_err(damaged)?.map(|section| section.range) {
-            component.drain(range);
-        }
-        let mut data = Vec::new();
-        for (name, content) in files {
-            check_name(name)?;
-            name.as_str().encode(&mut data);
-            content.as_slice().encode(&mut data);
-        }
-        if !files.is_empty() {
-            let section = CustomSection { name: SECTION.into(), data: data.into() };
-            section.append_to_component(&mut component);
-        }
+        files.keys().try_for_each(|name| check_name(name))?;
+        let contents = files.iter().map(|(name, content)| (name.as_str(), content.as_slice()));
+        section::replace(&mut component, SECTION, contents)?;
         if component.len() > IMAGE_BYTES_MAX {
             return Err(Error::invalid(format!(
                 "the component and its static files are larger than {} MiB together; leave out some files",
@@ -83,12 +62,20 @@ impl StaticFiles {
     /// # Errors
     /// `invalid` if the section of files is damaged or exceeds a limit.
     pub fn detach(mut component: Vec<u8>) -> Result<(Vec<u8>, Self)> {
-        let Ok(Some(FilesSection { range, content })) = find(&component) else {
-            return Ok((component, Self::default()));
-        };
-        let files = Self::read(content)?;
-        component.drain(range);
-        Ok((component, files))
+        let mut files = BTreeMap::new();
+        let mut bytes = 0;
+        section::take(&mut component, SECTION, |name, content| {
+            bytes += content.len();
+            check_name(name)?;
+            check_totals(files.len() + 1, bytes)?;
+            if files.insert(name.to_owned(), StaticFile::new(name, content)?).is_some() {
+                return Err(Error::invalid(format!(
+                    "static file {name:?} is in the component twice; build it again"
+                )));
+            }
+            Ok(())
+        })?;
+        Ok((component, Self(files)))
     }
 
     /// The number of files.
@@ -99,24 +86,6 @@ impl StaticFiles {
     /// Whether there are no files.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
-    }
-
-    fn read(mut section: BinaryReader<'_>) -> Result<Self> {
-        let mut files = BTreeMap::new();
-        let mut bytes = 0;
-        while !section.eof() {
-            let name = section.read_string().map_err(damaged)?;
-            let content = read_sized(&mut section).map_err(damaged)?;
-            bytes += content.len();
-            check_name(name)?;
-            check_totals(files.len() + 1, bytes)?;
-            if files.insert(name.to_owned(), StaticFile::new(name, content)?).is_some() {
-                return Err(Error::invalid(format!(
-                    "static file {name:?} is in the component twice; build it again"
-                )));
-            }
-        }
-        Ok(Self(files))
     }
 
     /// Answers a GET or HEAD of an existing file. Other requests are for the app's handler.
@@ -148,55 +117,62 @@ impl StaticFile {
     }
 
     fn response(&self, method: &Method, asked: &HeaderMap) -> Response<HttpBody> {
-        let is_cached = self.is_cached(asked);
-        let has_body = !is_cached && method == Method::GET;
-        let body = Full::new(if has_body { self.content.clone() } else { Bytes::new() });
-        let mut response = Response::new(HttpBody::new(body.map_err(|never| match never {})));
+        let mut response = Response::new(whole(Bytes::new()));
         let headers = response.headers_mut();
         headers.typed_insert(self.etag.clone());
         // Browsers must ask each time, so that upgrades and revocations take effect at once.
         headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
-        if is_cached {
+        if self.is_cached(asked) {
             *response.status_mut() = StatusCode::NOT_MODIFIED;
             return response;
         }
+        let size = self.content.len() as u64;
+        let (status, content) = match self.range(asked) {
+            None => (StatusCode::OK, self.content.clone()),
+            Some(range) if range.is_empty() => {
+                headers.typed_insert(ContentRange::unsatisfied_bytes(size));
+                (StatusCode::RANGE_NOT_SATISFIABLE, Bytes::new())
+            }
+            Some(range) => {
+                ContentRange::bytes(range.clone(), size)
+                    .into_iter()
+                    .for_each(|it| headers.typed_insert(it));
+                (
+                    StatusCode::PARTIAL_CONTENT,
+                    self.content.slice(range.start as usize..range.end as usize),
+                )
+            }
+        };
+        headers.typed_insert(AcceptRanges::bytes());
         headers.insert(header::CONTENT_TYPE, self.content_type.clone());
-        headers.insert(header::CONTENT_LENGTH, self.content.len().into());
+        headers.insert(header::CONTENT_LENGTH, content.len().into());
         headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+        *response.status_mut() = status;
+        if method == Method::GET {
+            *response.body_mut() = whole(content);
+        }
         response
+    }
+
+    /// The only range that is asked for, cut to the file. RFC 9110 lets a server answer several with the whole file.
+    fn range(&self, asked: &HeaderMap) -> Option<Range<u64>> {
+        if asked.typed_get::<IfRange>().is_some_and(|it| it.is_modified(Some(&self.etag), None)) {
+            return None;
+        }
+        let size = self.content.len() as u64;
+        match Vec::from_iter(asked.typed_get::<headers::Range>()?.satisfiable_ranges(size))[..] {
+            [(Bound::Included(first), Bound::Included(last))] => {
+                Some(first..last.saturating_add(1).min(size))
+            }
+            [(Bound::Included(first), _)] => Some(first..size),
+            _ => None,
+        }
     }
 
     /// Compares tags weakly, since a proxy that compresses a response adds `W/`.
     fn is_cached(&self, asked: &HeaderMap) -> bool {
         asked.typed_get::<IfNoneMatch>().is_some_and(|known| !known.precondition_passes(&self.etag))
     }
-}
-
-/// Finds the section of files, without looking into nested components.
-fn find(component: &[u8]) -> Result<Option<FilesSection<'_>>, BinaryReaderError> {
-    if !Parser::is_component(component) {
-        return Ok(None);
-    }
-    let mut reader = BinaryReader::new(component, 0);
-    reader.read_bytes(PREAMBLE_BYTES)?;
-    while !reader.eof() {
-        let start = reader.current_position();
-        let id = reader.read_u8()?;
-        let mut content = BinaryReader::new(read_sized(&mut reader)?, 0);
-        if id == CUSTOM_SECTION_ID && read_sized(&mut content)? == SECTION.as_bytes() {
-            return Ok(Some(FilesSection { range: start..reader.current_position(), content }));
-        }
-    }
-    Ok(None)
-}
-
-fn read_sized<'a>(reader: &mut BinaryReader<'a>) -> Result<&'a [u8], BinaryReaderError> {
-    let length = reader.read_var_u32()?;
-    reader.read_bytes(length as usize)
-}
-
-fn damaged(error: BinaryReaderError) -> Error {
-    Error::invalid(format!("the component is damaged ({}); build it again", error.message()))
 }
 
 fn check_name(name: &str) -> Result<()> {
@@ -227,6 +203,8 @@ fn check_totals(count: usize, bytes: usize) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use http_body_util::BodyExt;
+    use wasm_encoder::{ComponentSection, CustomSection};
 
     fn code() -> Vec<u8> {
         wat::parse_str("(component (core module (memory 1)))").unwrap()
@@ -290,6 +268,25 @@ mod tests {
             assert!(ask("GET", target, "").is_none(), "{target}");
         }
         assert!(ask("POST", "/", "").is_none());
+    }
+
+    #[tokio::test]
+    async fn a_range_gets_its_bytes() {
+        let file = StaticFile::new("clip.mp4", b"0123456789").unwrap();
+        for (range, status, content, told) in [
+            ("0-1", 206, "01", "bytes 0-1/10"),
+            ("8-99", 206, "89", "bytes 8-9/10"),
+            ("-3", 206, "789", "bytes 7-9/10"),
+            ("10-", 416, "", "bytes */10"),
+            ("0-1,4-5", 200, "0123456789", ""),
+        ] {
+            let asked = [(header::RANGE, format!("bytes={range}").parse().unwrap())];
+            let response = file.response(&Method::GET, &HeaderMap::from_iter(asked));
+            let range =
+                response.headers().get(header::CONTENT_RANGE).map_or("", |it| it.to_str().unwrap());
+            assert_eq!((response.status().as_u16(), range), (status, told));
+            assert_eq!(body(response).await, content);
+        }
     }
 
     #[tokio::test]

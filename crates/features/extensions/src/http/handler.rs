@@ -13,7 +13,7 @@ use crate::{
     code::find_export,
     limits::{HEADER_BYTES_MAX, STREAMED_BODY_BYTES_MAX},
 };
-use http::{HeaderName, Request, Response, header};
+use http::{HeaderName, HeaderValue, Request, Response, header};
 use http_body_util::BodyExt;
 use std::sync::Arc;
 use wasmtime::{
@@ -88,10 +88,15 @@ impl AppProgram {
         reply: &Arc<Reply>,
     ) -> wasmtime::Result<()> {
         match self.handler {
-            Handler::Streaming(export) => {
+            Some(Handler::Streaming(export)) => {
                 self.stream(store, export, request, Arc::clone(reply)).await?
             }
-            Handler::Buffered(export) => reply.send(self.buffer(store, export, request).await?),
+            Some(Handler::Buffered(export)) => {
+                reply.send(self.buffer(store, export, request).await?)
+            }
+            None => {
+                reply.send(Response::builder().status(404).body(bodies::whole("Not found".into()))?)
+            }
         }
         ensure!(reply.is_sent(), "the handler returned without a response");
         Ok(())
@@ -176,7 +181,14 @@ impl BufferedResponse {
         );
         let mut response = Response::builder().status(status);
         for Header { name, value } in headers {
-            let name = HeaderName::try_from(name)?;
+            let invalid = |part| {
+                format_err!(
+                    "the {part} of the response header {name:?} has a character that HTTP forbids; encode it"
+                )
+            };
+            // Beyond ASCII, a value goes out as UTF-8, as browsers expect for a file's name.
+            let value = HeaderValue::from_bytes(value.as_bytes()).map_err(|_| invalid("value"))?;
+            let name = HeaderName::try_from(&name).map_err(|_| invalid("name"))?;
             // The node frames the response itself.
             if name != header::CONTENT_LENGTH && !DEFAULT_FORBIDDEN_HEADERS.contains(&name) {
                 response = response.header(name, value);

@@ -10,12 +10,13 @@
 //! count against `calls_per_minute`: the writer already keeps it to one log entry at a time.
 
 mod batch;
+mod draft2;
 mod host;
 pub(crate) mod layout;
 mod storage;
 mod writer;
 
-pub(crate) use host::{define, is_imported_by};
+pub(crate) use host::{INTERFACES, define, is_imported_by};
 pub(crate) use storage::Storage;
 
 /// Maximum length of a bucket's name.

@@ -1,6 +1,6 @@
 //! Links an app's component, and names the imports that this host lacks.
 
-use super::{backlog, config, handler::Handler, keyvalue, state::AppState};
+use super::{backlog, config, handler::Handler, keyvalue, logging, state::AppState};
 use crate::{
     code::find_export,
     gate::{self, Texts},
@@ -31,13 +31,6 @@ const WASI: [(&str, &str); 7] = [
         "instance-network ip-name-lookup network tcp tcp-create-socket udp udp-create-socket",
     ),
 ];
-/// A draft matches only its exact version.
-const DRAFTS: [&str; 4] = [
-    "wasi:keyvalue/store@0.2.0-draft",
-    "wasi:keyvalue/atomics@0.2.0-draft",
-    "wasi:keyvalue/batch@0.2.0-draft",
-    "wasi:config/store@0.2.0-rc.1",
-];
 /// Imports that one refusal names.
 const NAMED_IMPORTS_MAX: usize = 64;
 
@@ -47,7 +40,7 @@ pub(crate) struct AppProgram {
     pub(super) hash: Hash,
     pub(super) linked: InstancePre<AppState>,
     pub(super) clock: Arc<Clock>,
-    pub(super) handler: Handler,
+    pub(super) handler: Option<Handler>,
     pub(crate) has_storage: bool,
     pub(crate) init: Option<ComponentExportIndex>,
     pub(crate) cleanup: Option<ComponentExportIndex>,
@@ -56,10 +49,14 @@ pub(crate) struct AppProgram {
 
 /// Whether an app may import the interface `name`, like `wasi:http/types@0.2.6`.
 pub fn provides_import(name: &str) -> bool {
-    let Some((path, version)) = name.split_once('@') else { return false };
-    if version.contains('-') {
-        return DRAFTS.contains(&name);
+    // A draft matches only its exact version.
+    let drafts = [&keyvalue::INTERFACES[..], &config::INTERFACES, &logging::INTERFACES];
+    if drafts.concat().contains(&name) {
+        return true;
     }
+    let Some((path, version)) = name.split_once('@').filter(|(_, it)| !it.contains('-')) else {
+        return false;
+    };
     let Some((package, interface)) = path.split_once('/') else { return false };
     let is_wasi = WASI.iter().any(|(known, interfaces)| {
         *known == package && interfaces.split(' ').any(|known| known == interface)
@@ -87,36 +84,30 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<AppProgram> {
         missing if missing.is_empty() || error.kind != Kind::Invalid => error,
         missing => Error::invalid(format!(
             "imports {}, which this host does not provide; build it for WASI 0.2, with \
-             wasi:keyvalue@0.2.0-draft for data and wasi:config@0.2.0-rc.1 for settings",
+             wasi:keyvalue for data and wasi:config for settings. `althing inspect` says how",
             missing.join(", ")
         )),
     })?;
-    AppProgram::new(Hash::of(bytes), linked, engine.clock())
+    Ok(AppProgram::new(Hash::of(bytes), linked, engine.clock()))
 }
 
 impl AppProgram {
-    pub(super) fn new(
-        hash: Hash,
-        linked: InstancePre<AppState>,
-        clock: Arc<Clock>,
-    ) -> Result<Self> {
+    pub(super) fn new(hash: Hash, linked: InstancePre<AppState>, clock: Arc<Clock>) -> Self {
         let component = linked.component();
-        let handler = Handler::of(component).ok_or_else(|| {
-            Error::invalid(
-                "exports neither wasi:http/incoming-handler@0.2 nor althing:extension/requests; \
-                 add a handler for requests, or remove [http] from the manifest",
-            )
-        })?;
-        Ok(Self {
+        Self {
             hash,
             clock,
-            handler,
+            handler: Handler::of(component),
             has_storage: keyvalue::is_imported_by(component),
             init: find_export(component, "start", "init"),
             cleanup: find_export(component, "stop", "cleanup"),
             on_event: find_export(component, "events", "on-event"),
             linked,
-        })
+        }
+    }
+
+    pub(crate) fn has_handler(&self) -> bool {
+        self.handler.is_some()
     }
 }
 
@@ -135,6 +126,7 @@ pub(super) fn linker(engine: &wasmtime::Engine) -> wasmtime::Result<Linker<AppSt
     backlog::define(&mut linker)?;
     keyvalue::define(&mut linker)?;
     config::define(&mut linker)?;
+    logging::define(&mut linker)?;
     let mut host = linker.instance(gate::HOST)?;
     host.func_wrap_async("call", |store: Store<'_>, texts: Texts| {
         let calls = &store.data().calls;

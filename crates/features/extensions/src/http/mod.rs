@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   serve ─> served ─> files, outage, pool
-//!     └─> places ─> workers ─> exchange ─> handler ─> state ─> keyvalue, config, outgoing, output, host calls
+//!     └─> places ─> workers ─> exchange ─> handler ─> state ─> keyvalue, config, logging, outgoing, output, host calls
 //!                                 └─ bodies, fault      ^
 //!   runner ─> resident ─────────────────────────────────┘
 //!
@@ -23,6 +23,7 @@ pub(crate) mod files;
 mod handler;
 pub(crate) mod keyvalue;
 pub(crate) mod link;
+mod logging;
 mod memory;
 pub(crate) mod outage;
 mod outgoing;
@@ -54,6 +55,8 @@ pub struct App {
     pub description: String,
     /// The `[http]` table of its manifest.
     pub http: Http,
+    /// Whether it is an application, whose contract has the same name.
+    pub has_contract: bool,
     /// Changes when the extension is removed and installed again.
     pub installation: u64,
     /// Whether its owner has disabled it.
@@ -73,6 +76,7 @@ impl App {
             http: manifest.http.clone()?,
             name: manifest.name.clone(),
             description: manifest.description.clone(),
+            has_contract: record.has_contract(),
             installation: record.created,
             is_disabled: record.is_disabled,
         })

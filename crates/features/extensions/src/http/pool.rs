@@ -58,7 +58,7 @@ impl LazyPool {
         let component = engine.cached_for(&pool.engine, &program.hash);
         let component = component.ok_or_else(|| format_err!("its image is not in the cache"))?;
         let linked = linker(&pool.engine)?.instantiate_pre(&component)?;
-        let program = AppProgram::new(program.hash, linked, Arc::clone(&pool.clock))?;
+        let program = AppProgram::new(program.hash, linked, Arc::clone(&pool.clock));
         Ok(PooledProgram { program: Arc::new(program), pool })
     }
 

@@ -11,10 +11,11 @@ use crate::{
     Extensions,
     host_calls::{HostCalls, Purpose, shown},
 };
+use althing_operations::Context;
 use althing_plugins::Level;
-use althing_protocol::Result;
+use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
-use http::{HeaderMap, HeaderName, HeaderValue, Request, Response};
+use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, Response};
 use http_body::Body;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use std::{collections::BTreeMap, sync::Arc};
@@ -71,6 +72,27 @@ impl Extensions {
             }
             fault.response(name)
         })
+    }
+
+    /// The authority of the app `name`, for what the node does in its place during a request of `sender`.
+    ///
+    /// # Errors
+    /// `unavailable` if the app does not run.
+    pub async fn context_for(
+        self: &Arc<Self>,
+        name: &str,
+        sender: &Sender,
+        method: &Method,
+    ) -> Result<Context> {
+        let unavailable =
+            |_| Error::unavailable(format!("the app {name} does not run here; try again"));
+        let shared_state = self.current(Freshness::Local, name).await?.ok_or_else(not_installed);
+        let shared_state = shared_state.map_err(unavailable)?;
+        let served = Served::of(&shared_state).await.map_err(unavailable)?;
+        let purpose = Purpose::Request(RequestFacts::new(sender, method));
+        HostCalls::new(self, &shared_state, &served.code, purpose, CancellationToken::new())
+            .context()
+            .await
     }
 
     async fn try_serve(

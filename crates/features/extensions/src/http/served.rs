@@ -131,7 +131,7 @@ impl Served {
     }
 
     pub(super) fn body_bytes_max(&self) -> u64 {
-        self.program.handler.body_bytes_max(self.code.limits())
+        self.program.handler.map_or(u64::MAX, |handler| handler.body_bytes_max(self.code.limits()))
     }
 }
 

@@ -1,4 +1,4 @@
-//! The grants that let people open an app.
+//! The grants that let people open an app, and call the contract of an application.
 //!
 //! They are ordinary grants, which owners may also give and revoke by hand. So a new version changes only those of the
 //! visitors that it adds or drops.
@@ -6,20 +6,17 @@
 //! An expiring token has copies of a role's grants instead of the role. A mark says which role that was, so that the
 //! token gains and loses visits together with it.
 
-use crate::{Http, Manifest, signer::Grants};
+use crate::{Http, Manifest, record::Version, signer::Grants};
 use althing_operations::presets::ReadyMade;
-use althing_protocol::{EXTENSION_ROLE, NODE_ROLE, PublicKey, RequiredGrant, sys, v1};
+use althing_protocol::{
+    EXTENSION_ROLE, NODE_ROLE, PublicKey,
+    grant::{APP, VISIT, visit_grant, visitors_of},
+    sys, v1,
+};
 use althing_realm::GrantTable;
 
-pub(crate) const APP: &str = "app";
-pub(crate) const VISIT: &str = "visit";
 /// A pseudo-method, which allows nothing. Its path is `ROLE/`.
 const FOLLOWS_ROLE: &str = "follows_role";
-
-/// The grant that a person needs to open the app `name`.
-pub fn visit_grant(name: &str) -> RequiredGrant {
-    RequiredGrant::new(APP, VISIT).at(format!("{name}/"))
-}
 
 /// The mark for a token that has copies of all grants of `role`. The caller sets its subject and expiry.
 pub fn follower_mark(role: &str) -> v1::Grant {
@@ -91,13 +88,26 @@ pub(crate) struct VisitorChange {
 }
 
 impl VisitorChange {
-    /// Without `new`, the extension is no longer an app, and loses all its visitors.
     pub(crate) fn between(
         name: &str,
-        old: Option<&Http>,
-        new: Option<&Http>,
+        old: Option<&Version>,
+        new: Option<&Version>,
         rights: &Rights<'_>,
     ) -> Self {
+        let http = |version: Option<&Version>| version?.manifest.http.clone();
+        let mut change = Self::of_visits(name, http(old).as_ref(), http(new).as_ref(), rights);
+        let calls = new.and_then(|new| new.contract.as_ref()).map_or_default(|it| it.grants(name));
+        let held = rights.grants.iter().map(|(_, held)| held);
+        let subject = visitors_of(name);
+        change
+            .taken
+            .extend(held.filter(|it| it.subject == subject && !calls.contains(it)).cloned());
+        change.given.extend(calls.into_iter().filter(|grant| !rights.has(grant)));
+        change
+    }
+
+    /// Without `new`, the extension is no longer an app, and loses all its visitors.
+    fn of_visits(name: &str, old: Option<&Http>, new: Option<&Http>, rights: &Rights<'_>) -> Self {
         let held = grants_for(rights.grants, name).cloned();
         let Some(new) = new else { return Self { given: Vec::new(), taken: held.collect() } };
         let old = old.map(|old| rights.with_followers(&old.visitors)).unwrap_or_default();

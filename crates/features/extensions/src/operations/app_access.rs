@@ -10,20 +10,20 @@ use crate::{
 };
 use althing_operations::Freshness;
 use althing_protocol::{Kind, Result, sys, v1};
+use futures::FutureExt;
 
 impl Edit {
     /// Replaces the record. The grants change first, so that repeating an interrupted action completes it.
     pub(super) async fn write_with_access(&self, new: &Record) -> Result<()> {
-        let old_http = self.old.http();
-        let new_http = new.http();
-        if old_http == new_http {
+        let (old_version, new_version) = (self.old.active.as_ref(), new.active.as_ref());
+        if self.old.http() == new.http() && !self.old.has_contract() && !new.has_contract() {
             return self.write(new).await;
         }
         let change = self
-            .with_rights(|it| VisitorChange::between(&self.name, old_http, new_http, it))
+            .with_rights(|it| VisitorChange::between(&self.name, old_version, new_version, it))
             .await?;
         let refusal = match self.change_visitors(&change).await {
-            Ok(()) => match self.write(new).await {
+            Ok(()) => match self.write_with_parts(new).boxed().await {
                 // After `unavailable`, the write may still succeed.
                 Err(error) if error.kind != Kind::Unavailable => error,
                 written => return written,
@@ -33,7 +33,10 @@ impl Edit {
         // A concurrent action may have made the same change, and then relies on these grants.
         let read = |_: &_, view: &_, name: &_| Record::get(view, name);
         let current = self.extensions.inspect(Freshness::Linearizable, &self.name, read).await?;
-        if current.as_ref().and_then(Record::http) != new_http {
+        let access = |record: &Record| {
+            (record.http().cloned(), record.active.as_ref().and_then(|it| it.contract.clone()))
+        };
+        if access(&current.unwrap_or_default()) != access(new) {
             self.change_visitors(&change.reversed()).await?;
         }
         Err(refusal)

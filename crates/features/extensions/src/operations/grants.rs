@@ -5,7 +5,7 @@ use crate::{
     Extension, Extensions, Permit, api, fence,
     limits::PERMITS_MAX,
     record::Record,
-    signer::{Signer, grants_of},
+    signer::{Signer, contract_grants, grants_of},
 };
 use althing_operations::{Context, Freshness, Nothing, Operation};
 use althing_protocol::{Error, Result, limits::BATCH_PAYLOADS_MAX, prefix, v1};
@@ -43,6 +43,12 @@ async fn grant(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
         permit.prefix = prefix::read(&permit.prefix)?;
     }
     let edit = owner.edit(&input.name).await?;
+    if !edit.old.has_contract() && input.grants.iter().any(|permit| permit.for_contract) {
+        return Err(Error::invalid(format!(
+            "extension {}: has no contract; leave out for_contract",
+            input.name
+        )));
+    }
     if edit.old.is_app() {
         singles(&input.grants)?.iter().try_for_each(|permit| fence::check_app(&permit.need()))?;
     }
@@ -57,12 +63,17 @@ async fn revoke(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
     }
     let name = &input.name;
     let named = singles(&input.grants)?;
-    let is_named = |held: &Permit| {
-        held.singles().iter().all(|held| named.iter().any(|named| named.covers(&held.need())))
-    };
-    let is_wider =
-        |held: &Permit| !is_named(held) && named.iter().any(|named| held.covers(&named.need()));
     let edit = owner.edit(name).await?;
+    // The command line cannot name the holder, so a plain grant means both.
+    let is_meant = |named: &Permit, held: &Permit| held.for_contract || !named.for_contract;
+    let is_named = |held: &Permit| {
+        let is_covered =
+            |held: &Permit| named.iter().any(|it| is_meant(it, held) && it.covers(&held.need()));
+        edit.is_own(held) && held.singles().iter().all(is_covered)
+    };
+    let is_wider = |held: &Permit| {
+        !is_named(held) && named.iter().any(|it| is_meant(it, held) && held.covers(&it.need()))
+    };
     let shown = edit.show().await?;
     if let Some(wider) = shown.grants.iter().find(|held| is_wider(&held.grant)) {
         return Err(Error::conflict(format!(
@@ -101,7 +112,9 @@ impl Edit {
     pub(super) async fn grant(&self, permits: &[Permit]) -> Result<Vec<Permit>> {
         let (mut permits, (signer, grants)) = (singles(permits)?, self.signer().await?);
         permits.iter().try_for_each(Permit::check)?;
-        let lasting = grants_of(&grants, &signer.key().public()).filter(|it| it.1.expires_us == 0);
+        let held =
+            grants_of(&grants, &signer.key().public()).chain(contract_grants(&grants, &self.name));
+        let lasting = held.filter(|it| it.1.expires_us == 0);
         lasting.for_each(|(_, held)| _ = permits.remove(&Permit::of(held)));
         let lacking = Vec::from_iter(permits);
         submit(&self.context, &signer.giving(&lacking)).await.map(|()| lacking)
@@ -114,14 +127,20 @@ impl Edit {
         let keys: BTreeSet<_> =
             signer.holders().into_iter().chain([signer.key().public()]).collect();
         let held = keys.iter().flat_map(|key| grants_of(&grants, key));
+        let held = held.chain(contract_grants(&grants, &self.name));
         let meant = held.filter(|(_, held)| is_meant(&Permit::of(held)));
         let ids = Vec::from_iter(meant.map(|(id, _)| *id));
         submit(&self.context, &signer.revoking(&grants, &ids)).await.map(|()| ids.len())
     }
 
+    /// Whether `held` is not merely the grant of a program that has the extension's name.
+    fn is_own(&self, held: &Permit) -> bool {
+        !held.for_contract || self.old.has_contract()
+    }
+
     /// Revokes all the extension's grants and roles.
     pub(super) async fn retire(&self) -> Result<()> {
-        self.revoke(|_| true).await?;
+        self.revoke(|held| self.is_own(held)).await?;
         let (signer, grants) = self.signer().await?;
         for key in signer.holders() {
             submit(&self.context, &signer.retiring(&grants, &key)).await?;

@@ -25,7 +25,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
         extensions.action(api::EXTENSION_ACTIVATE, "Runs the staged version. If it does not start, the active version stays.", notes(), activate),
         extensions.action(api::EXTENSION_RELOAD, "Replaces the instance, optionally with new settings. If that fails, the old instance stays.", notes(), reload),
-        extensions.action(api::EXTENSION_ROLLBACK, "Runs an earlier version. Its grants stay as they are; an app gets that version's visitors.", notes(), rollback),
+        extensions.action(api::EXTENSION_ROLLBACK, "Runs an earlier version. Its grants stay as they are; an app gets that version's visitors, contract and tasks.", notes(), rollback),
         extensions.action(api::EXTENSION_DISABLE, "Stops an extension. Its events wait in the log.", notes(), |owner, named| switch(owner, named, true)),
         extensions.action(api::EXTENSION_ENABLE, "Lets a disabled extension run again.", notes(), |owner, named| switch(owner, named, false)),
         extensions.action(api::EXTENSION_REMOVE, "Deletes a disabled extension, with its versions, grants, visitors, subscriptions and own credentials, and cancels its open jobs. Its entries, sidecars and stored data stay.", notes(), remove),
@@ -101,7 +101,7 @@ impl Edit {
         };
         let (mut old, new) = (asked(&self.old), asked(new));
         // A wider or a narrower request may still rely on the old grant.
-        old.retain(|old| !new.iter().any(|new| new.covers(&old.need()) || old.covers(&new.need())));
+        old.retain(|old| !new.iter().any(|new| new.includes(old) || old.includes(new)));
         old
     }
 

@@ -2,6 +2,7 @@
 
 mod app_access;
 pub(crate) mod app_data;
+mod app_parts;
 pub(crate) mod events;
 pub(crate) mod grants;
 pub(crate) mod life;

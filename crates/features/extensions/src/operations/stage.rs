@@ -2,7 +2,9 @@
 
 use super::{Edit, NameInput, Owner};
 use crate::{
-    Extension, Extensions, Manifest, api, fence,
+    Extension, Extensions, Manifest, Parts, api,
+    application::contract::{self, ContractPart},
+    fence,
     http::visitors,
     limits::EXTENSIONS_MAX,
     permit,
@@ -15,6 +17,7 @@ use althing_operations::{Freshness, Nothing, Operation, text};
 use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX, v1};
 use althing_realm::{View, blocking};
 use data_encoding::HEXLOWER_PERMISSIVE;
+use futures::FutureExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -76,20 +79,29 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
     let (capsules, StageInput { manifest, upload, signature }) = (&extensions.capsules, input);
     let received = capsules.uploaded(&context, FOLDER, &upload).await?;
     manifest.check()?;
-    let asked = permit::resolve(&manifest, extensions.running_node()?.registry())?;
-    if manifest.http.is_some() {
-        let mut permits = asked.iter().flat_map(|request| &request.permits);
-        let checked = permits.try_for_each(|permit| fence::check_app(&permit.need()));
-        checked.map_err(|error| Error::invalid(error.message).at("manifest"))?;
+    // The previous release could not read the record.
+    if manifest.contract.is_some() || manifest.http.as_ref().is_some_and(|it| it.uploads.is_some())
+    {
+        extensions.realm().check_upgraded("an app with a contract or with uploads")?;
     }
     check_visitors(&extensions, &manifest).await?;
     let schedules = manifest.schedules.clone().into_iter();
     let schedules = blocking(move || schedules.map(ZonedSchedule::resolve).collect()).await?;
     let turn = extensions.turn_to_compile().await?;
-    let bytes = collect("component", capsules.received_bytes(&received), IMAGE_BYTES_MAX).await?;
-    let (image, bytes) = blocking(move || Ok((Hash::of(&bytes), bytes))).await?;
+    let mut bytes =
+        collect("component", capsules.received_bytes(&received), IMAGE_BYTES_MAX).await?;
+    let (image, parts, bytes) =
+        blocking(move || Ok((Hash::of(&bytes), Parts::detach(&mut bytes)?, bytes))).await?;
+    let tasks = Vec::from_iter(parts.tasks.into_keys());
+    let asked = permit::resolve(&manifest, &tasks, extensions.running_node()?.registry())?;
+    if manifest.http.is_some() {
+        let mut permits = asked.iter().flat_map(|request| &request.permits);
+        let checked = permits.try_for_each(|permit| fence::check_app(&permit.need()));
+        checked.map_err(|error| Error::invalid(error.message).at("manifest"))?;
+    }
     let publisher = signature.map(|signature| signature.verify(&manifest, &image)).transpose()?;
     let (compiled, _) = extensions.compile(turn, &manifest, bytes).await?;
+    let contract = prepare_contract(&extensions, &manifest, parts.contract).boxed().await?;
 
     let name = manifest.name.clone();
     let old = extensions.inspect(Freshness::Linearizable, &name, old_or_new).await?;
@@ -101,6 +113,8 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
         schedules,
         only_serves: compiled.only_serves(),
         has_storage: compiled.has_storage(),
+        contract,
+        tasks,
     };
     let component = capsules.keep(&received, &version.component_path())?;
     let edit = Edit { extensions: Arc::clone(&extensions), context, name, old };
@@ -110,6 +124,23 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
     let record = Record { staged: Some(version), ..edit.old.clone() };
     capsules.commit(&edit.context, record.replacing(&edit.old, &edit.name).and(component)).await?;
     edit.show().await
+}
+
+/// Compiles an application's contract, so that its faults show before the owner is asked.
+async fn prepare_contract(
+    extensions: &Extensions,
+    manifest: &Manifest,
+    image: Vec<u8>,
+) -> Result<Option<ContractPart>> {
+    if manifest.contract.is_none() {
+        let is_plain = image.is_empty();
+        let error =
+            Error::invalid("manifest: lacks [contract], but the package has one; add that line");
+        return if is_plain { Ok(None) } else { Err(error) };
+    }
+    let (part, image) = blocking(move || Ok((ContractPart::of(&image)?, image))).await?;
+    contract::prepare(extensions.realm(), image).await?;
+    Ok(Some(part))
 }
 
 /// Fails if the manifest lists a key that activation would not give a grant.

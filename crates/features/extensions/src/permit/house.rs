@@ -70,7 +70,7 @@ pub(super) fn acts_on_house(permit: &Permit) -> bool {
 
 /// The verb and object that describe `permit`, if it concerns the house.
 pub(super) fn phrase(
-    Permit { program, method, prefix }: &Permit,
+    Permit { program, method, prefix, .. }: &Permit,
 ) -> Option<(&'static str, String)> {
     let named = |thing: &str, name: &str| match name {
         "" => format!("every {thing}"),

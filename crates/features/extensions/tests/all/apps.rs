@@ -152,10 +152,20 @@ async fn an_app_hears_what_its_requests_publish() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_newer_drafts_count_swap_and_log() {
+    let node = host().node().await;
+    let extensions = start(&node).await;
+    let shop = Probe { node: &node, name: "shop" };
+    shop.activate(&wat::parse_str(include_str!("drafts.wat")).unwrap(), json!({"http": {}})).await;
+    assert_eq!(post(&extensions, "shop", 0).await.status(), 207);
+    assert!(shop.query("logs").await.to_string().contains("stock: counted"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_refusal_names_each_missing_interface() {
     let node = host().node().await;
     start(&node).await;
-    let missing = ["wasi:http/types@0.3.0", "wasi:keyvalue/store@0.2.0-draft2", "spin:llm/llm"];
+    let missing = ["wasi:http/types@0.3.0", "wasi:keyvalue/watcher@0.2.0-draft2", "spin:llm/llm"];
     assert!(provides_import("wasi:http/types@0.2.3"));
     let imports =
         missing.map(|name| format!(r#"(import "{name}" (instance (export "f" (func))))"#));

@@ -5,6 +5,7 @@ use super::{
     body::Reader,
     echo::Echo,
     header::{ACCEPT_ENCODING, HeaderMap, HeaderValue},
+    simulation,
 };
 use crate::tls;
 use althing_capsules::collect;
@@ -120,6 +121,9 @@ pub(super) async fn execute(
     deadline: Deadline,
     address: &str,
 ) -> Result<reqwest::Response> {
+    if let Some(answer) = simulation::answer(&request) {
+        return answer;
+    }
     let reached = request.url().clone();
     // Loading the system certificates reads files.
     let client = blocking(move || client(&reached, pinned.as_deref())).await?;

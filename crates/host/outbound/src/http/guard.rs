@@ -4,6 +4,7 @@ use super::{
     Method, Url,
     place::{self, PRIVATE, PROGRAM},
     scope::{Scope, scope},
+    simulation,
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, RequiredGrant, Result};
@@ -32,6 +33,9 @@ impl Default for Guard {
 }
 
 async fn look_up(host: String) -> io::Result<Vec<IpAddr>> {
+    if let Some(address) = simulation::address() {
+        return Ok(vec![address]);
+    }
     Ok(tokio::net::lookup_host((host, 0)).await?.map(|found| found.ip()).collect())
 }
 

@@ -24,6 +24,7 @@ mod operations;
 pub mod place;
 mod quota;
 mod scope;
+mod simulation;
 mod streaming;
 mod webhook;
 
@@ -32,6 +33,7 @@ pub use guard::{Guard, Resolver};
 pub use operations::{Answer, operations};
 pub(crate) use quota::Quota;
 pub use reqwest::{Method, StatusCode, Url, header};
+pub use simulation::Simulation;
 pub use streaming::Chunks;
 pub use webhook::WebhookFormat;
 pub(crate) use webhook::post;

@@ -7,7 +7,7 @@ use super::{
 use crate::api;
 use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, text, with};
 use althing_protocol::{Error, Hash, Result, v1::image_info::Kind};
-use althing_realm::{LoggedLine, Realm, blocking_with};
+use althing_realm::{LoggedLine, Queried, Realm, blocking_with};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -144,7 +144,8 @@ async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result
     let runner = Arc::clone(&realm);
     let ask = move |deadline| {
         let method = (input.program.as_str(), input.method.as_str());
-        let (output, fuel) = realm.query_as(view, caller, method, &args, deadline)?;
+        let Queried { output, fuel, .. } = realm.query_as(view, caller, method, &args, deadline)?;
+        let output = output?;
         let json = serde_json::from_slice::<Value>(&output).ok();
         let output_base64 = json.is_none().then(|| text::encode_base64(&output));
         Ok(Answer { output: json, output_base64, fuel, index })

@@ -1,7 +1,7 @@
 //! `/v1/capsules/PATH`: streaming capsule uploads and downloads.
 
 pub(super) mod get;
-mod put;
+pub(super) mod put;
 
 use super::http::parameters;
 use super::{

@@ -35,7 +35,7 @@ struct Parameters {
     metadata: Option<String>,
 }
 
-pub(super) async fn put(
+pub(crate) async fn put(
     host: &Host,
     context: Context,
     _place: Permit,

@@ -22,6 +22,7 @@ pub(super) fn paths() -> Object {
         ("/v1/log", json!({ "get": log() })),
         ("/v1/events", json!({ "get": events() })),
         ("/v1/watch", json!({ "get": watch() })),
+        ("/v1/follow", json!({ "get": follow() })),
         ("/v1/live", json!({ "get": live() })),
         ("/metrics", json!({ "get": metrics() })),
         ("/healthz", json!({ "get": probe("Healthz", "the process is alive") })),
@@ -191,6 +192,28 @@ fn watch() -> Value {
             shared("parameters", "LastEventId"),
         ],
         "responses": resumable("Changes of keys."),
+    })
+}
+
+fn follow() -> Value {
+    let required = |name, about| {
+        let mut parameter = parameter(name, about, text());
+        parameter["required"] = true.into();
+        parameter
+    };
+    json!({
+        "operationId": "Follow",
+        "tags": ["stream"],
+        "summary": "Streams the current answer of a contract's query, and then each changed one.",
+        "description": "Requires the grant `PROGRAM/METHOD`. The data of an event is a `LiveAnswer` in JSON, and its \
+            id is the index at which the query ran. If the stream ends for a reason, its last event is named \
+            `refused` and has a `Refusal`.",
+        "parameters": [
+            required("program", "The program's id."),
+            required("method", "The query's name."),
+            parameter("args", "The args, as JSON. Default: an empty object.", text()),
+        ],
+        "responses": stream("Answers of the query."),
     })
 }
 

@@ -18,6 +18,7 @@ pub(super) fn all(registry: &Registry) -> Object {
         ("ContractRefusal", contract_refusal()),
         ("Refusal", refusal()),
         ("KeyChange", key_change()),
+        ("LiveAnswer", live_answer()),
         ("Event", written.add("log", SchemaGenerator::subschema_for::<ShownEvent>)),
         ("Entry", written.add("log", SchemaGenerator::subschema_for::<ShownEntry>)),
         ("Outcome", written.add("log", SchemaGenerator::subschema_for::<ShownOutcome>)),
@@ -60,6 +61,20 @@ fn error() -> Value {
                 "type": "integer",
                 "minimum": 0,
             },
+        },
+    })
+}
+
+fn live_answer() -> Value {
+    json!({
+        "description": "What a followed query answers now: an output, or the reason why it has none.",
+        "type": "object",
+        "required": ["query"],
+        "properties": {
+            "query": { "description": "The number of the query in its stream.", "type": "integer", "minimum": 0 },
+            "output": { "description": "The output, if it is JSON." },
+            "output_base64": { "description": "The output in base64, if it is not JSON.", "type": "string" },
+            "error": shared("schemas", "Error"),
         },
     })
 }

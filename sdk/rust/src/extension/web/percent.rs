@@ -4,6 +4,10 @@ use data_encoding::HEXUPPER_PERMISSIVE;
 
 /// Keeps a stray `%` and replaces invalid UTF-8, as browsers do.
 pub(super) fn decode(text: &str) -> String {
+    String::from_utf8_lossy(&decode_bytes(text)).into_owned()
+}
+
+pub(super) fn decode_bytes(text: &str) -> Vec<u8> {
     let mut pieces = text.split('%').map(str::as_bytes);
     let mut bytes = pieces.next().unwrap_or_default().to_vec();
     for piece in pieces {
@@ -15,7 +19,12 @@ pub(super) fn decode(text: &str) -> String {
             bytes.extend(piece);
         }
     }
-    String::from_utf8_lossy(&bytes).into_owned()
+    bytes
+}
+
+/// Encodes `text` so that [`decode`] gives it back.
+pub(super) fn escape(text: &str) -> String {
+    encode(&text.replace('%', "%25"))
 }
 
 /// Encodes everything but visible ASCII, so existing escapes stay as they are.

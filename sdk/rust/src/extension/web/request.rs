@@ -67,15 +67,16 @@ impl Request {
         &self.body
     }
 
-    /// Decodes the body as UTF-8.
+    /// Decodes the body as UTF-8, without a byte order mark.
     pub fn text(&self) -> Result<&str> {
         str::from_utf8(&self.body)
+            .map(|text| text.strip_prefix('\u{feff}').unwrap_or(text))
             .map_err(|_| bad_request("the request body is not valid text; send UTF-8"))
     }
 
     /// Parses the body as JSON.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
-        serde_json::from_slice(&self.body).map_err(|error| {
+        serde_json::from_str(self.text()?).map_err(|error| {
             bad_request(format!("the request body is not the expected JSON: {error}"))
         })
     }
@@ -88,7 +89,13 @@ impl Request {
                 "multipart forms are not supported; send the form URL-encoded",
             ));
         }
-        self.text().map(Fields::parse_form)
+        let text = self.text()?;
+        if str::from_utf8(&percent::decode_bytes(text)).is_err() {
+            return Err(bad_request(
+                "the form is not valid text; percent-encode its fields as UTF-8",
+            ));
+        }
+        Ok(Fields::parse_form(text))
     }
 }
 
@@ -125,12 +132,12 @@ impl Request {
 
     /// Makes a person the sender.
     pub fn with_visitor(self, name: &str) -> Self {
-        self.with_header(VISITOR, &percent::encode(&name.replace('%', "%25")))
+        self.with_header(VISITOR, &percent::escape(name))
     }
 
     /// Makes a webhook the sender.
     pub fn with_hook(self, label: &str) -> Self {
-        self.with_header(HOOK, &percent::encode(&label.replace('%', "%25")))
+        self.with_header(HOOK, &percent::escape(label))
     }
 
     /// Sets the body.

@@ -38,6 +38,11 @@ impl Response {
         Ok(Self::bytes("application/json", serde_json::to_vec(value)?))
     }
 
+    /// The stored file at `path`, of any size. The node streams it, and serves ranges.
+    pub fn file(path: &str) -> Self {
+        Self::empty(200).with_header("althing-file", &percent::escape(path))
+    }
+
     /// Status 303, which the browser follows with a GET.
     pub fn redirect(url: &str) -> Self {
         Self::empty(303).with_header("location", &percent::encode(url))

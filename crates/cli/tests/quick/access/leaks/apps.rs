@@ -1,6 +1,8 @@
 //! Gives two apps a marker each. An app's current visitors must get it from the app, and nobody from anywhere else.
+//! Only those visitors reach its contract and its uploads.
 
 use super::{Run, marker};
+use althing_extensions::Parts;
 use althing_harness::web::WebClient;
 use serde_json::json;
 use std::{fs, net::SocketAddr};
@@ -35,9 +37,13 @@ impl App {
 impl Run {
     pub(super) fn install_apps(&self) {
         let component = wat::parse_str(include_str!("notes.wat")).unwrap();
-        fs::write(self.home.user.path("notes.wasm"), component).unwrap();
+        let contract = wat::parse_str(include_str!("contract.wat")).unwrap();
+        let package = Parts { contract, ..Parts::default() }.attach(component).unwrap();
+        fs::write(self.home.user.path("notes.wasm"), package).unwrap();
         for App { name, visitors } in APPS {
-            let manifest = format!("name = '{name}'\nhttp.visitors = ['{visitors}']");
+            let manifest = format!(
+                "name = '{name}'\ncontract = {{}}\nhttp = {{ visitors = ['{visitors}'], uploads = '/uploads/{name}' }}"
+            );
             self.home.user.write("notes.toml", &manifest);
             self.home.does("extension install notes.wasm --grant all --yes");
         }
@@ -92,9 +98,17 @@ impl Run {
         for app in APPS {
             let own = marker(self.planted.iter().position(|it| it.path == app.data()).unwrap());
             for Session { person, app: signed_in_to, browser } in &self.sessions {
-                let text = browser.through(self.node()).at_app(app.name).get("/").text();
+                let browser = browser.through(self.node()).at_app(app.name);
+                let text = browser.get("/").text();
                 let is_due = *signed_in_to == app.name && self.rules.is(person, app.visitors);
                 let is_right = if is_due { text == own } else { !text.contains("marker") };
+                let admitted = admitted_routes(&browser);
+                if admitted != [is_due; 4] {
+                    faults.push(format!(
+                        "{person}, signed in to {signed_in_to}, is admitted by {}: {admitted:?}",
+                        app.name
+                    ));
+                }
                 if !is_right {
                     faults.push(format!(
                         "{person}, signed in to {signed_in_to}, gets from {}: {text}",
@@ -109,4 +123,20 @@ impl Run {
     fn node(&self) -> SocketAddr {
         self.home.host("address").parse().unwrap()
     }
+}
+
+/// Whether a call, a query, a live query and the fetch of an upload get past the guards.
+fn admitted_routes(browser: &WebClient) -> [bool; 4] {
+    let method = |name: &str| json!({"method": name, "args": {}});
+    let mut live = browser.stream("POST /.althing/live");
+    // A node that refuses may hang up first.
+    let _ = live.try_write_chunk(json!([method("peek")]).to_string().as_bytes());
+    let _ = live.try_write_chunk(b"");
+    let missing = browser.get(&format!("/.althing/files/{}/missing", "0".repeat(32)));
+    [
+        browser.send_json("POST /.althing/call", &method("touch")).status == 200,
+        browser.send_json("POST /.althing/query", &method("peek")).status == 200,
+        live.head().status == 200,
+        missing.status == 404,
+    ]
 }

@@ -8,11 +8,12 @@ use crate::{api::AppDataUsage, record::encode};
 use althing_context::Transaction;
 use althing_keys::Sealer;
 use althing_protocol::{
-    Error, Result,
+    Error, Hash, Result,
     limits::{INSTRUCTION_BYTES_MAX, TXN_OPS_MAX},
 };
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
+use std::str::FromStr;
 
 /// One operation of each transaction may update the usage.
 const WRITES_MAX: usize = TXN_OPS_MAX - 1;
@@ -30,7 +31,7 @@ pub(super) struct ItemWrite {
 
 impl ItemWrite {
     pub(super) fn is_small(&self) -> bool {
-        !matches!(&self.change, ItemChange::Set(value) if value.len() > SMALL_VALUE_BYTES)
+        self.change.value().len() <= SMALL_VALUE_BYTES
     }
 }
 
@@ -39,9 +40,22 @@ pub(super) enum ItemChange {
     Set(#[serde(with = "base64")] Vec<u8>),
     Delete,
     Increment(u64),
+    /// An increment of a counter that has a sign.
+    Add(i64),
+    /// Sets the value if the old one has this hash, or is missing as well.
+    Swap(Option<[u8; 32]>, #[serde(with = "base64")] Vec<u8>),
 }
 
-/// The result of some writes: the new count, if the last one was an increment.
+impl ItemChange {
+    fn value(&self) -> &[u8] {
+        match self {
+            Self::Set(value) | Self::Swap(_, value) => value,
+            Self::Delete | Self::Increment(_) | Self::Add(_) => &[],
+        }
+    }
+}
+
+/// The result of some writes, by the last one: the bits of the new count, or 1 if a swap took place.
 pub(super) type Count = Option<u64>;
 
 /// How much of a transaction is taken.
@@ -55,10 +69,7 @@ impl BatchSize {
     /// Counts `write`, and returns whether everything so far fits.
     pub(super) fn add(&mut self, write: &ItemWrite) -> bool {
         self.writes += 1;
-        self.bytes += write.name.transaction_bytes();
-        if let ItemChange::Set(value) = &write.change {
-            self.bytes += value.len();
-        }
+        self.bytes += write.name.transaction_bytes() + write.change.value().len();
         self.writes <= WRITES_MAX && self.bytes <= BYTES_MAX
     }
 }
@@ -94,14 +105,22 @@ impl<'a> Batch<'a> {
         let seal = |value: &[u8]| name.seal(&self.sealer, &realm_key, value);
         let unseal =
             |stored: &[u8]| SealedItem::parse(realm_key.as_bytes(), stored)?.value(&self.sealer);
+        let old_value = || old.as_deref().map(unseal).transpose();
         let (new, count) = match change {
             ItemChange::Set(value) => (Some(seal(value)?), None),
             ItemChange::Delete => (None, None),
             ItemChange::Increment(delta) => {
-                let value = old.as_deref().map(unseal).transpose()?;
-                let count = incremented(value.as_deref(), *delta)?;
+                let count = incremented(old_value()?.as_deref(), *delta, u64::checked_add)?;
                 (Some(seal(count.to_string().as_bytes())?), Some(count))
             }
+            ItemChange::Add(delta) => {
+                let count = incremented(old_value()?.as_deref(), *delta, i64::checked_add)?;
+                (Some(seal(count.to_string().as_bytes())?), Some(count.cast_unsigned()))
+            }
+            ItemChange::Swap(seen, _) if old_value()?.map(|it| Hash::of(&it).0) != *seen => {
+                return Ok(None);
+            }
+            ItemChange::Swap(_, value) => (Some(seal(value)?), Some(1)),
         };
         let size = |value: &Vec<u8>| (realm_key.len() + value.len()) as u64;
         self.usage = replacing(self.usage, old.as_ref().map(size), new.as_ref().map(size))?;
@@ -133,14 +152,18 @@ impl<'a> Batch<'a> {
 }
 
 /// The draft does not say how a counter is stored. Like wasmtime, we use decimal text.
-fn incremented(value: Option<&[u8]>, delta: u64) -> Result<u64> {
-    let number = |value: &[u8]| str::from_utf8(value).ok()?.parse::<u64>().ok();
-    let count = value.map_or(Some(0), number).ok_or_else(|| {
+fn incremented<N: FromStr + Default>(
+    value: Option<&[u8]>,
+    delta: N,
+    add: fn(N, N) -> Option<N>,
+) -> Result<N> {
+    let number = |value: &[u8]| str::from_utf8(value).ok()?.parse().ok();
+    let count = value.map_or(Some(N::default()), number).ok_or_else(|| {
         Error::invalid(
             "the value to increment is not a decimal number; set it to one, or delete it",
         )
     })?;
-    count.checked_add(delta).ok_or_else(|| {
+    add(count, delta).ok_or_else(|| {
         Error::invalid("the counter would not fit into 64 bits; add less, or reset it")
     })
 }
@@ -179,6 +202,8 @@ mod tests {
 
     #[test]
     fn counters_are_decimal_and_never_wrap() {
+        assert_eq!(incremented(Some("2".as_bytes()), -3, i64::checked_add), Ok(-1));
+        let incremented = |value: Option<&[u8]>, delta| incremented(value, delta, u64::checked_add);
         assert_eq!(incremented(None, 3), Ok(3));
         assert_eq!(incremented(Some("39".as_bytes()), 3), Ok(42));
         for value in ["", "-1", "milk", &u64::MAX.to_string()] {

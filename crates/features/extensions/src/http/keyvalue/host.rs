@@ -1,6 +1,6 @@
-//! The interfaces `store`, `atomics` and `batch`, as guests import them.
+//! The interfaces `store`, `atomics` and `batch`, as guests import them. `draft2` has what its draft changes.
 
-use super::{Storage, layout::Bucket, storage::Pair};
+use super::{Storage, draft2, layout::Bucket, storage::Pair};
 use crate::{host_calls::HostCalls, http::state::AppState};
 use althing_plugins::Level;
 use althing_protocol::{Error, Result};
@@ -13,6 +13,8 @@ use wasmtime::{
 const STORE: &str = "wasi:keyvalue/store@0.2.0-draft";
 const ATOMICS: &str = "wasi:keyvalue/atomics@0.2.0-draft";
 const BATCH: &str = "wasi:keyvalue/batch@0.2.0-draft";
+pub(crate) const INTERFACES: [&str; 6] =
+    [STORE, ATOMICS, BATCH, draft2::STORE, draft2::ATOMICS, draft2::BATCH];
 
 #[derive(ComponentType, Lower)]
 #[component(variant)]
@@ -20,7 +22,7 @@ const BATCH: &str = "wasi:keyvalue/batch@0.2.0-draft";
     dead_code,
     reason = "every bucket exists and is open to its app, but the type needs all cases"
 )]
-enum StoreError {
+pub(super) enum StoreError {
     #[component(name = "no-such-store")]
     NoSuchStore,
     #[component(name = "access-denied")]
@@ -36,26 +38,36 @@ struct KeyResponse {
     cursor: Option<u64>,
 }
 
-type Store<'a> = StoreContextMut<'a, AppState>;
-type Handle = Resource<Bucket>;
-type Reply<'a, T> =
+pub(super) type Store<'a> = StoreContextMut<'a, AppState>;
+pub(super) type Handle = Resource<Bucket>;
+pub(super) type Reply<'a, T> =
     Box<dyn Future<Output = wasmtime::Result<(Result<T, StoreError>,)>> + Send + 'a>;
 
 /// Whether `component` can open a bucket. A draft's version matches only exactly.
 pub(crate) fn is_imported_by(component: &Component) -> bool {
-    component.component_type().imports(component.engine()).any(|(name, _)| name == STORE)
+    let imports = component.component_type();
+    imports.imports(component.engine()).any(|(name, _)| [STORE, draft2::STORE].contains(&name))
 }
 
 pub(crate) fn define(linker: &mut Linker<AppState>) -> wasmtime::Result<()> {
-    define_store(linker.instance(STORE)?)?;
+    let mut store = linker.instance(STORE)?;
+    define_store(&mut store)?;
+    store.func_wrap_async("[method]bucket.list-keys", list_keys)?;
     linker.instance(ATOMICS)?.func_wrap_async("increment", increment)?;
     let mut batch = linker.instance(BATCH)?;
+    define_batch(&mut batch)?;
     batch.func_wrap_async("get-many", get_many)?;
-    batch.func_wrap_async("set-many", set_many)?;
-    batch.func_wrap_async("delete-many", delete_many)
+    draft2::define(linker)
 }
 
-fn define_store(mut interface: LinkerInstance<'_, AppState>) -> wasmtime::Result<()> {
+/// What both drafts have in `batch`.
+pub(super) fn define_batch(interface: &mut LinkerInstance<'_, AppState>) -> wasmtime::Result<()> {
+    interface.func_wrap_async("set-many", set_many)?;
+    interface.func_wrap_async("delete-many", delete_many)
+}
+
+/// What both drafts have in `store`.
+pub(super) fn define_store(interface: &mut LinkerInstance<'_, AppState>) -> wasmtime::Result<()> {
     interface.resource("bucket", ResourceType::host::<Bucket>(), |mut store, index| {
         store.data_mut().table.delete(Handle::new_own(index))?;
         Ok(())
@@ -64,8 +76,7 @@ fn define_store(mut interface: LinkerInstance<'_, AppState>) -> wasmtime::Result
     interface.func_wrap_async("[method]bucket.get", get)?;
     interface.func_wrap_async("[method]bucket.set", set)?;
     interface.func_wrap_async("[method]bucket.delete", delete)?;
-    interface.func_wrap_async("[method]bucket.exists", exists)?;
-    interface.func_wrap_async("[method]bucket.list-keys", list_keys)
+    interface.func_wrap_async("[method]bucket.exists", exists)
 }
 
 fn open(
@@ -142,7 +153,7 @@ fn delete_many(store: Store<'_>, (handle, keys): (Handle, Vec<String>)) -> Reply
 }
 
 /// Runs `work` for the bucket of `handle`, on the node's runtime.
-fn run<T, F>(
+pub(super) fn run<T, F>(
     store: Store<'_>,
     handle: Handle,
     work: impl FnOnce(Arc<Storage>, Bucket) -> F,
@@ -166,7 +177,7 @@ where
 }
 
 /// Logs the error too, because many guests turn it into a bare status 500.
-fn reported(calls: &HostCalls, error: Error) -> StoreError {
+pub(super) fn reported(calls: &HostCalls, error: Error) -> StoreError {
     calls.shared_state.note(Level::Warn, &format!("wasi:keyvalue: {}", error.message));
     StoreError::Other(error.message)
 }

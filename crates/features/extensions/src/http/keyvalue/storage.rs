@@ -9,7 +9,7 @@ use super::{
 use althing_capsules::Capsules;
 use althing_context::NodeContext;
 use althing_keys::Sealer;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness::Linearizable, View};
 use std::sync::Arc;
 
@@ -85,6 +85,26 @@ impl Storage {
         let write = item(&bucket, &key, ItemChange::Increment(delta))?;
         let count = self.write(&bucket, vec![write]).await?;
         count.ok_or_else(|| Error::internal("an increment returned no count"))
+    }
+
+    pub(super) async fn add(&self, bucket: Bucket, key: String, delta: i64) -> Result<i64> {
+        self.node.realm.check_upgraded("a counter with a sign")?;
+        let count = self.write(&bucket, vec![item(&bucket, &key, ItemChange::Add(delta))?]).await?;
+        count.map(u64::cast_signed).ok_or_else(|| Error::internal("an increment returned no count"))
+    }
+
+    /// Sets `key`, if its value still has the hash `seen`. Returns whether it had.
+    pub(super) async fn swap(
+        &self,
+        bucket: Bucket,
+        key: String,
+        seen: Option<Hash>,
+        value: Vec<u8>,
+    ) -> Result<bool> {
+        self.node.realm.check_upgraded("a swap")?;
+        layout::check_value(&value)?;
+        let write = item(&bucket, &key, ItemChange::Swap(seen.map(|hash| hash.0), value))?;
+        Ok(self.write(&bucket, vec![write]).await?.is_some())
     }
 
     async fn read<T: Send + 'static>(
@@ -197,6 +217,23 @@ mod tests {
         }
         assert!(log.contains(&layout::items_prefix("shop")));
         assert!(!log.contains("hidden") && !log.contains("123456789"));
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn of_swaps_that_saw_the_same_value_one_takes_place() {
+        let (_nodes, members) = cluster(2).await;
+        for (seen, value) in [(None, "-1"), (Some(Hash::of(b"-1")), "-5")] {
+            let swaps = members
+                .iter()
+                .cycle()
+                .take(8)
+                .map(|it| it.swap(bucket(), "n".into(), seen, value.into()));
+            assert_eq!(
+                join_all(swaps).await.into_iter().filter(|it| it.clone().unwrap()).count(),
+                1
+            );
+        }
+        assert_eq!(members[1].add(bucket(), "n".into(), -2).await, Ok(-7));
     }
 
     /// Commits each write, and loses the answer.

@@ -1,6 +1,6 @@
-// Bookings of a workshop's machines. Times are minutes since 1970, UTC.
+// A workshop's bookings, stock and damage reports. Times are minutes since 1970, UTC.
 
-import { contract, ensure, events, method, nullable, text, u32 } from "althing";
+import { contract, ensure, events, i32, method, nullable, text, u32 } from "althing";
 import * as later from "althing/later";
 import * as people from "althing/people";
 import { table } from "althing/tables";
@@ -23,12 +23,16 @@ const bookings = table("bookings", {
   indexes: { by_member: ["member", "start"], by_start: ["start"] },
   unique: { by_machine: ["machine", "start"] },
 });
+const stock = table("stock", { columns: { item: "text", left: "integer" }, key: "item" });
+const damages = table("damages", { columns: { id: "integer", photo: "text" }, key: "id" });
 
 export default contract({
-  tables: [bookings],
+  tables: [bookings, stock, damages],
   calls: {
     book: method({ machine: text, start: u32, end: u32 }, book, "Books a machine, and charges for it."),
     cancel: method({ id: u32 }, cancel, "Frees a paid booking. Its member and admins may."),
+    take: method({ item: text, amount: i32 }, take, "Takes from the stock. Admins refill it with less than 0."),
+    report: method({ photo: text }, ({ photo }) => damages.insert({ photo }).id, "Notes a damage."),
   },
   scheduled: {
     settle: method({ id: u32, result: later.result }, settle),
@@ -36,6 +40,8 @@ export default contract({
   },
   queries: {
     mine: method({ after: nullable(text).or(null) }, mine, "The caller's bookings, a page at a time."),
+    day: method({ start: u32 }, day, "The bookings that begin in the 24 hours from `start`."),
+    damages: method({}, () => damages.page({ reverse: true, limit: 10 }).rows, "The latest damages."),
   },
 });
 
@@ -72,6 +78,17 @@ function cancel({ id }) {
 
 function mine({ after }) {
   return bookings.page({ index: "by_member", equal: [caller()], after, limit: 50 });
+}
+
+function day({ start }) {
+  return bookings.page({ index: "by_start", from: start, below: start + 24 * 60 }).rows;
+}
+
+function take({ item, amount }) {
+  ensure(amount > 0 || people.hasRole("admin"), "only admins refill", "forbidden");
+  const left = (stock.get(item)?.left ?? 0) - amount;
+  ensure(left >= 0, `${item}: is short`, "short");
+  return stock.put({ item, left }).left;
 }
 
 function caller() {

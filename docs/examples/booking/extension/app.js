@@ -13,4 +13,8 @@ export default class Desk extends Extension {
     if (status !== 200 && status !== 402) throw new Error(`bank: has answered ${status}`);
     return { paid: status === 200 };
   }
+
+  onEvent({ payload: { id, member, machine } }) {
+    this.client.notify("reminders", `${member}: the ${machine} is yours soon`, `remind/${id}`);
+  }
 }

@@ -1,0 +1,50 @@
+//! `althing deploy` for an application, which the node installs as an app with further parts.
+
+use super::{
+    bare::Access,
+    connect,
+    install::{Choices, bring, conclude, describe, explain_denial},
+    source::Files,
+};
+use crate::{
+    commands::{app, build},
+    prelude::*,
+};
+use althing_packaging::{ManifestFile, Project};
+use std::path::Path;
+
+/// Whether `source` is the project or the package of an application.
+pub(in crate::commands) fn is_application(source: &Path) -> Result<bool> {
+    let manifest = match source.is_dir() {
+        true => Some(source.join("althing.toml")).filter(|file| file.exists()),
+        false => ManifestFile::beside(source).ok(),
+    };
+    Ok(manifest
+        .map(|file| ManifestFile::read(&file))
+        .transpose()?
+        .is_some_and(|it| it.is_application))
+}
+
+pub(in crate::commands) async fn deploy(
+    context: &Context,
+    source: &Path,
+    files: Files,
+    choices: &Choices,
+    is_dry_run: bool,
+) -> Outcome {
+    // Connect first, to avoid a wasted build if the node is down.
+    let remote = if is_dry_run { None } else { Some(connect(context).await?) };
+    let file = match source.is_dir() {
+        true => build::build(&Project::open(source)?).await?.component,
+        false => source.to_owned(),
+    };
+    let package = files.package(context.out, &file).await?;
+    let Some(remote) = remote else { return describe(context, &package) };
+    let brought =
+        bring(&remote, &package, &Access::default(), choices).await.map_err(explain_denial)?;
+    conclude(&remote, &brought).await?;
+    if context.out.json() || super::served(&brought).is_none() {
+        return Ok(());
+    }
+    app::print_sign_in(&remote, &brought.name).await
+}

@@ -1,0 +1,109 @@
+//! Sends a client the answers of its queries as server-sent events, for as long as it has the grants.
+
+use super::{Answer, Query};
+use crate::admission::Permit;
+use crate::host::{Host, stopping};
+use crate::server::refused_event;
+use althing_operations::{Authority, Caller, Freshness, task::spawn};
+use althing_protocol::{Error, Result};
+use axum::body::{Body, Bytes};
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use futures::{FutureExt, StreamExt, stream};
+use std::{convert::Infallible, sync::Arc, time::Duration};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, interval_at, timeout};
+use tokio_stream::wrappers::ReceiverStream;
+
+const QUERIES_MAX: usize = 32;
+/// How often a silent stream confirms that this node is in touch with the others, and shows the client that it is.
+const BEAT_INTERVAL: Duration = Duration::from_secs(5);
+/// A client that takes no event for this long is dropped. It misses nothing, since it resumes with the current answers.
+const STALL_MAX: Duration = Duration::from_secs(30);
+
+/// Starts the stream, which holds `permit`.
+pub(crate) async fn open(
+    host: &Arc<Host>,
+    caller: Caller,
+    queries: Vec<Query>,
+    permit: Permit,
+) -> Result<Response> {
+    if !(1..=QUERIES_MAX).contains(&queries.len()) {
+        return Err(Error::invalid(format!("live queries: follow 1 to {QUERIES_MAX} at once")));
+    }
+    host.rate(&caller, &caller.key, queries.len())?;
+    let (events, sent) = mpsc::channel(1);
+    let queries = queries.into_iter().map(Arc::new).collect();
+    let feed = Feed { host: Arc::clone(host), caller, queries, events, _permit: permit };
+    feed.confirm().await?;
+    spawn(feed.run());
+    let pieces = ReceiverStream::new(sent).flat_map(stream::iter).map(Ok::<_, Infallible>);
+    let headers =
+        [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
+    Ok((headers, Body::from_stream(pieces)).into_response())
+}
+
+struct Feed {
+    host: Arc<Host>,
+    caller: Caller,
+    queries: Vec<Arc<Query>>,
+    /// Each event comes in pieces, so that the followers of a run share the bytes of its answer.
+    events: mpsc::Sender<Vec<Bytes>>,
+    _permit: Permit,
+}
+
+impl Feed {
+    async fn run(self) {
+        let ended = tokio::select! {
+            ended = self.send_answers() => ended,
+            () = self.events.closed() => return,
+            () = self.host.stopping.cancelled() => Err(stopping()),
+        };
+        if let Err(error) = ended {
+            self.send(vec![refused_event("refused", &error).into()]).await;
+        }
+    }
+
+    /// Returns `Ok` when the client is gone or too slow.
+    async fn send_answers(&self) -> Result<()> {
+        let follow = |(number, query): (usize, &Arc<Query>)| {
+            let answers = self.host.live_queries.follow(Arc::clone(query), self.caller.key);
+            answers.map(move |answer| (number, answer)).boxed()
+        };
+        let mut answers =
+            stream::select_all(Vec::from_iter(self.queries.iter().enumerate().map(follow)));
+        let mut beats = interval_at(Instant::now() + BEAT_INTERVAL, BEAT_INTERVAL);
+        loop {
+            let event = tokio::select! {
+                Some((number, answer)) = answers.next() => {
+                    // After the run, so that the grants are at least as new as the answer.
+                    self.host.allow(&self.caller, &self.queries[number].need())?;
+                    event(number, &*answer?)
+                }
+                _ = beats.tick() => {
+                    self.confirm().boxed().await?;
+                    vec![Bytes::from_static(b":\n\n")]
+                }
+            };
+            if !self.send(event).await {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Checks the grants on a state that has every acknowledged write.
+    async fn confirm(&self) -> Result<()> {
+        self.host.realm.view(Freshness::Linearizable).await?;
+        self.queries.iter().try_for_each(|query| self.host.allow(&self.caller, &query.need()))
+    }
+
+    async fn send(&self, event: Vec<Bytes>) -> bool {
+        matches!(timeout(STALL_MAX, self.events.send(event)).await, Ok(Ok(())))
+    }
+}
+
+/// Adds the number of its query to `answer`.
+fn event(number: usize, answer: &Answer) -> Vec<Bytes> {
+    let head = format!("event: answer\nid: {}\ndata: {{\"query\":{number},", answer.index);
+    vec![head.into(), answer.json.slice(1..), Bytes::from_static(b"\n\n")]
+}

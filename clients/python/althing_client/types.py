@@ -2112,6 +2112,8 @@ class Http(TypedDict):
     """The paths that a webhook's secret opens, like `/ring`."""
     title: NotRequired[str | None]
     """The name on the app's tile. Default: the name of the extension."""
+    uploads: NotRequired[str | None]
+    """The realm's folder for the files that visitors upload, like `/apps/shop/photos`."""
     visitors: NotRequired[list[str]]
     """Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`."""
 
@@ -2145,6 +2147,8 @@ class HttpInput(TypedDict):
     """The paths that a webhook's secret opens, like `/ring`."""
     title: NotRequired[str | None]
     """The name on the app's tile. Default: the name of the extension."""
+    uploads: NotRequired[str | None]
+    """The realm's folder for the files that visitors upload, like `/apps/shop/photos`."""
     visitors: NotRequired[list[str]]
     """Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`."""
 
@@ -3907,6 +3911,8 @@ class PauseInput(TypedDict):
 class Permit(TypedDict):
     """A grant without its subject."""
 
+    for_contract: NotRequired[bool]
+    """Whether the grant is for the application's contract, rather than for its extension."""
     method: str
     """The method, like `put`. Separate several with `|`."""
     prefix: str
@@ -3918,6 +3924,8 @@ class Permit(TypedDict):
 class PermitInput(TypedDict):
     """A grant without its subject."""
 
+    for_contract: NotRequired[bool]
+    """Whether the grant is for the application's contract, rather than for its extension."""
     method: str
     """The method, like `put`. Separate several with `|`."""
     prefix: NotRequired[str]
@@ -7025,6 +7033,17 @@ class AppList(TypedDict):
     """Sorted by name."""
 
 
+class ApplicationContractInput(TypedDict):
+    """The `[contract]` table of a manifest, which makes an app an application."""
+
+    fuel_max: NotRequired[int]
+    """The fuel of one call. Default: that of any contract."""
+    grants: NotRequired[list[RequestInput]]
+    """The grants that the contract requests. It need not list the jobs of its own extension and tasks."""
+    memory_bytes_max: NotRequired[int]
+    """The memory of one call. Default: that of any contract."""
+
+
 class Audit(TypedDict):
     """The last calls of an extension on one node, since that node started. For an app, those of all members that respond."""
 
@@ -7979,6 +7998,18 @@ class ListOutput(TypedDict):
     """The open sessions, oldest first."""
 
 
+class LiveAnswer(TypedDict):
+    """What a followed query answers now: an output, or the reason why it has none."""
+
+    error: NotRequired[Error]
+    output: NotRequired[Any]
+    """The output, if it is JSON."""
+    output_base64: NotRequired[str]
+    """The output in base64, if it is not JSON."""
+    query: int
+    """The number of the query in its stream."""
+
+
 class Machine(TypedDict):
     """A machine of the realm."""
 
@@ -8849,6 +8880,8 @@ class VersionShown(TypedDict):
     """The description in the manifest."""
     events: list[str]
     """The paths that it watches."""
+    has_contract: NotRequired[bool]
+    """Whether it is an application, whose package has a contract of the same name."""
     has_storage: NotRequired[bool]
     """Whether it imports `wasi:keyvalue`."""
     http: NotRequired[Http | None]
@@ -9089,10 +9122,14 @@ class Extension(TypedDict):
     """Versions available for rollback, most recently active first."""
     grants: list[Granted]
     """Grants held directly by the extension's key. Grants for `any` and for roles also apply, but are not listed."""
+    inherits_program: NotRequired[bool]
+    """Whether the staged version's contract would replace a program that no active version has brought, and get its data."""
     instances: list[InstanceShown]
     """The members that run it, or should run it."""
     key: str
     """The public key with which it signs."""
+    lacks_contract: NotRequired[bool]
+    """Whether the application is enabled, but its contract is not, or has another version."""
     missing: NotRequired[list[str]]
     """One message for each series, device, webhook or role that the running version names but the realm lacks."""
     name: str
@@ -9127,6 +9164,8 @@ class ExtensionList(TypedDict):
 class ExtensionManifestInput(TypedDict):
     """An extension's name, configuration and requested permissions."""
 
+    contract: NotRequired[ApplicationContractInput | None]
+    """Makes the app an application, whose package has a contract."""
     description: NotRequired[str]
     """For display only."""
     events: NotRequired[list[str]]

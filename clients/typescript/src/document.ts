@@ -317,7 +317,7 @@ export interface Operations {
     input: components["schemas"]["ActionExtensionRevokeV1Input"];
     output: components["schemas"]["ActionExtensionRevokeV1Output"];
   };
-  /** Runs an earlier version. Its grants stay as they are; an app gets that version's visitors. Requires the grant sys/put at /.althing. */
+  /** Runs an earlier version. Its grants stay as they are; an app gets that version's visitors, contract and tasks. Requires the grant sys/put at /.althing. */
   "action:extension.rollback.v1": {
     input: components["schemas"]["ActionExtensionRollbackV1Input"];
     output: components["schemas"]["ActionExtensionRollbackV1Output"];
@@ -2454,6 +2454,24 @@ export interface components {
             /** @description An upload name chosen by the caller. */
             upload: string;
         };
+        /** @description The `[contract]` table of a manifest, which makes an app an application. */
+        ApplicationContractInput: {
+            /**
+             * @description The fuel of one call. Default: that of any contract.
+             * @default 0
+             */
+            fuel_max?: number;
+            /**
+             * @description The grants that the contract requests. It need not list the jobs of its own extension and tasks.
+             * @default []
+             */
+            grants?: components["schemas"]["RequestInput"][];
+            /**
+             * @description The memory of one call. Default: that of any contract.
+             * @default 0
+             */
+            memory_bytes_max?: number;
+        };
         /** @description An email attachment. */
         Attachment: {
             /** @description The name by which HTML refers to the file, after `cid:`. */
@@ -4330,6 +4348,8 @@ export interface components {
             earlier: components["schemas"]["VersionShown"][];
             /** @description Grants held directly by the extension's key. Grants for `any` and for roles also apply, but are not listed. */
             grants: components["schemas"]["Granted"][];
+            /** @description Whether the staged version's contract would replace a program that no active version has brought, and get its data. */
+            inherits_program?: boolean;
             /**
              * @description The members that run it, or should run it.
              * @default []
@@ -4337,6 +4357,8 @@ export interface components {
             instances: components["schemas"]["InstanceShown"][];
             /** @description The public key with which it signs. */
             key: string;
+            /** @description Whether the application is enabled, but its contract is not, or has another version. */
+            lacks_contract?: boolean;
             /** @description One message for each series, device, webhook or role that the running version names but the realm lacks. */
             missing?: string[];
             /** @description The name. */
@@ -4393,6 +4415,8 @@ export interface components {
         };
         /** @description An extension's name, configuration and requested permissions. */
         ExtensionManifestInput: {
+            /** @description Makes the app an application, whose package has a contract. */
+            contract?: components["schemas"]["ApplicationContractInput"] | null;
             /**
              * @description For display only.
              * @default
@@ -5085,6 +5109,8 @@ export interface components {
             hooks?: string[];
             /** @description The name on the app's tile. Default: the name of the extension. */
             title?: string | null;
+            /** @description The realm's folder for the files that visitors upload, like `/apps/shop/photos`. */
+            uploads?: string | null;
             /** @description Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`. */
             visitors?: string[];
         };
@@ -5116,6 +5142,8 @@ export interface components {
             hooks?: string[];
             /** @description The name on the app's tile. Default: the name of the extension. */
             title?: string | null;
+            /** @description The realm's folder for the files that visitors upload, like `/apps/shop/photos`. */
+            uploads?: string | null;
             /** @description Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`. */
             visitors?: string[];
         };
@@ -6230,6 +6258,16 @@ export interface components {
             site: string;
             /** @description The total size of the model's files, in bytes. */
             size: number;
+        };
+        /** @description What a followed query answers now: an output, or the reason why it has none. */
+        LiveAnswer: {
+            error?: components["schemas"]["Error"];
+            /** @description The output, if it is JSON. */
+            output?: unknown;
+            /** @description The output in base64, if it is not JSON. */
+            output_base64?: string;
+            /** @description The number of the query in its stream. */
+            query: number;
         };
         /** @description The part in which two values differ. It is empty if they are equal. */
         LogDifference: {
@@ -7498,6 +7536,8 @@ export interface components {
         };
         /** @description A grant without its subject. */
         Permit: {
+            /** @description Whether the grant is for the application's contract, rather than for its extension. */
+            for_contract?: boolean;
             /** @description The method, like `put`. Separate several with `|`. */
             method: string;
             /**
@@ -7510,6 +7550,8 @@ export interface components {
         };
         /** @description A grant without its subject. */
         PermitInput: {
+            /** @description Whether the grant is for the application's contract, rather than for its extension. */
+            for_contract?: boolean;
             /** @description The method, like `put`. Separate several with `|`. */
             method: string;
             /**
@@ -11276,6 +11318,8 @@ export interface components {
             description: string;
             /** @description The paths that it watches. */
             events: string[];
+            /** @description Whether it is an application, whose package has a contract of the same name. */
+            has_contract?: boolean;
             /** @description Whether it imports `wasi:keyvalue`. */
             has_storage?: boolean;
             /** @description Present if it is an app. */

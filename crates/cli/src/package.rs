@@ -53,7 +53,7 @@ impl Package {
     ) -> Result<Self> {
         if file.is_dir() {
             return Err(Error::invalid(format!(
-                "{}: is a folder; give the .wasm file that `althing build` makes of it",
+                "{}: is a folder; give the .wasm file that `althing build` makes of it, or the top folder of an application",
                 file.display()
             )));
         }

@@ -4,6 +4,7 @@ use super::{
     confirm,
     data_version::Replacement,
     deploy::{State, named, running, version_json},
+    extension::application,
     migration::{Activation, follow, follow_contract, wait_for_contract},
     prepare::prepare,
     program, program_keys,
@@ -138,6 +139,7 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     {
         return undo_upgrade(context, &remote, &args, upgrade).await;
     }
+    application::check_is_alone(&remote, &args.program, "rollback").await?;
     let mut target = target(&program, args.to.as_deref())?.clone();
     if let Some(version) = &args.as_version {
         // The node would take this for an ordinary upgrade, and migrate.
@@ -246,22 +248,24 @@ fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
 }
 
 pub(crate) async fn disable(context: &Context, args: Named) -> Outcome {
-    switch(context, &args.program, PROGRAM_DISABLE, "refuses calls and queries").await
+    switch(context, &args.program, PROGRAM_DISABLE, ["disable", "refuses calls and queries"]).await
 }
 
 pub(crate) async fn enable(context: &Context, args: Named) -> Outcome {
-    switch(context, &args.program, PROGRAM_ENABLE, "runs").await
+    switch(context, &args.program, PROGRAM_ENABLE, ["enable", "runs"]).await
 }
 
 async fn switch(
     context: &Context,
     program: &str,
     op: Op<ProgramInput, Done>,
-    does: &str,
+    [verb, does]: [&str; 2],
 ) -> Outcome {
     let input = ProgramInput { program: program.into() };
     // Use a long timeout, because the leader compiles a program before enabling it.
-    let output = context.patient_remote().await?.answer(op, &input).await?;
+    let remote = context.patient_remote().await?;
+    application::check_is_alone(&remote, program, verb).await?;
+    let output = remote.answer(op, &input).await?;
     context.out.show(&output, || format!("{program}: {does} from entry {}", output.index))
 }
 

@@ -103,7 +103,7 @@ impl Version {
         }
         let is_new = |name: &&String| !old.is_some_and(|old| old.tasks.contains(name));
         news.extend(self.tasks.iter().filter(is_new).map(|name| {
-            format!("It installs the task {name}, in the place of any other of that name.")
+            format!("It installs the task {name}, in the place of any other of that name. Its jobs wait until a worker runs: see `althing worker --help`.")
         }));
         if self.has_storage && !old.is_some_and(|old| old.has_storage) {
             news.push(

@@ -2,7 +2,9 @@
 
 use super::http::{from_json, parameters};
 use super::{admitted::Admitted, refusal::Reply};
+use crate::host::Host;
 use crate::live_queries::{self, Query};
+use althing_operations::Authority;
 use axum::http::Uri;
 use axum::response::Response;
 use serde::Deserialize;
@@ -21,5 +23,5 @@ pub(super) async fn follow(Admitted { host, caller }: Admitted, uri: Uri) -> Rep
     let args = from_json("args", args.as_deref().unwrap_or("{}").as_bytes())?;
     let query = Query::new(&program, method, &args)?;
     let permit = host.admission.streams.take()?;
-    Ok(live_queries::open(&host, caller, vec![query], permit).await?)
+    Ok(live_queries::open(&host, caller, vec![query], Host::allow, permit).await?)
 }

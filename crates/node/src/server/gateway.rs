@@ -7,8 +7,8 @@ use crate::callers::{LOCAL, revoked};
 use crate::host::{Host, KeyHeaders};
 use crate::live_queries::{self, Query};
 use althing_apps::{ContractRoute, Gateway};
-use althing_operations::{Caller, Context, Freshness, GrantCheck, api::PROGRAM_CALL};
-use althing_protocol::{SecretKey, TOKEN_ROLE};
+use althing_operations::{Authority, Caller, Context, Freshness, GrantCheck, api::PROGRAM_CALL};
+use althing_protocol::{Error, RequiredGrant, Result, SecretKey, TOKEN_ROLE};
 use althing_realm_api::api::PROGRAM_QUERY;
 use axum::extract::Request;
 use axum::http::{Uri, request::Parts};
@@ -91,6 +91,7 @@ async fn serve_contract(
         return follow(host, caller, program, &body).await;
     }
     let Method { method, args } = from_json("body", &body)?;
+    allow_visitor(host, &caller, &RequiredGrant::new(program, &method))?;
     let input = json!({ "program": program, "method": method, "args": args });
     let mut output = host.call_with(keys, caller, operation, input, Freshness::default()).await?;
     // A call's events are for those who may follow the contract.
@@ -103,8 +104,22 @@ async fn serve_contract(
 async fn follow(host: &Arc<Host>, caller: Caller, program: &str, body: &Bytes) -> Reply<Response> {
     let methods: Vec<Method> = from_json("body", body)?;
     let queries = methods.into_iter().map(|it| Query::new(program, it.method, &it.args));
-    let queries = queries.collect::<Result<_, _>>()?;
-    Ok(live_queries::open(host, caller, queries, host.admission.screens.take()?).await?)
+    let queries = queries.collect::<Result<_>>()?;
+    let permit = host.admission.screens.take()?;
+    Ok(live_queries::open(host, caller, queries, allow_visitor, permit).await?)
+}
+
+/// Visitors have a grant for each method, so one that they lack does not exist.
+fn allow_visitor(host: &Host, caller: &Caller, need: &RequiredGrant) -> Result<()> {
+    let Err(error) = host.allow(caller, need) else { return Ok(()) };
+    let (grants, now_us) = host.realm.grants()?;
+    if !host.knows(caller) || !grants.may_visit(&caller.key, &need.program, now_us) {
+        return Err(error);
+    }
+    Err(Error::not_found(format!(
+        "{:.80}: is not in this version of the application; reload the page",
+        need.method
+    )))
 }
 
 async fn store_file(host: &Host, app: Context, path: &str, request: Request) -> Reply<Response> {

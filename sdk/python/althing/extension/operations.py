@@ -821,7 +821,7 @@ class Actions:
         return self._call("action:extension.revoke.v1", input)
 
     def extension_rollback(self, input: types.ActionExtensionRollbackV1Input) -> types.ActionExtensionRollbackV1Output:
-        """Runs an earlier version. Its grants stay as they are; an app gets that version's visitors. Requires the grant sys/put at /.althing."""
+        """Runs an earlier version. Its grants stay as they are; an app gets that version's visitors, contract and tasks. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.rollback.v1", input)
 
     def extension_stage(self, input: types.ActionExtensionStageV1Input) -> types.ActionExtensionStageV1Output:

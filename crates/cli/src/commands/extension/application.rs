@@ -1,4 +1,4 @@
-//! `althing deploy` for an application, which the node installs as an app with further parts.
+//! The commands for programs, when they meet an application, which the node installs as an app with further parts.
 
 use super::{
     bare::Access,
@@ -23,6 +23,22 @@ pub(in crate::commands) fn is_application(source: &Path) -> Result<bool> {
         .map(|file| ManifestFile::read(&file))
         .transpose()?
         .is_some_and(|it| it.is_application))
+}
+
+/// Refuses to `verb` a program that is an application's contract, which would leave the other parts behind.
+pub(in crate::commands) async fn check_is_alone(
+    remote: &Remote,
+    program: &str,
+    verb: &str,
+) -> Result<()> {
+    // A program's owner may be unable to list extensions.
+    let active = super::find(remote, program).await.ok().and_then(|extension| extension.active);
+    if active.is_some_and(|version| version.has_contract) {
+        return Err(Error::conflict(format!(
+            "program {program}: is a part of an application; run: althing extension {verb} {program}"
+        )));
+    }
+    Ok(())
 }
 
 pub(in crate::commands) async fn deploy(

@@ -48,6 +48,8 @@ impl Board {
         ] {
             house.user.write(&format!("board/{file}"), text);
         }
+        house.says("token new keeper --role household --out keeper");
+        house.says("private add /board keeper");
         house.says("deploy board --grant all --yes");
         Self { house }
     }
@@ -75,8 +77,13 @@ impl Screen {
     }
 
     fn follow(&self, method: &str) -> Tab {
+        self.follow_all(&[method])
+    }
+
+    fn follow_all(&self, methods: &[&str]) -> Tab {
+        let queries = Value::from_iter(methods.iter().map(|it| json!({"method": it, "args": {}})));
         let mut stream = self.0.stream("POST /.althing/live");
-        stream.write_chunk(json!([{"method": method, "args": {}}]).to_string().as_bytes());
+        stream.write_chunk(queries.to_string().as_bytes());
         stream.write_chunk(b"");
         Tab::of(stream)
     }
@@ -89,16 +96,20 @@ impl Tab {
     }
 
     /// The data of the next event.
+    #[track_caller]
     fn next(&mut self) -> Value {
+        self.try_next().expect("the stream has ended")
+    }
+
+    fn try_next(&mut self) -> Option<Value> {
         loop {
             while let Some((line, rest)) = self.unread.clone().split_once('\n') {
                 self.unread = rest.to_owned();
                 if let Some(data) = line.strip_prefix("data: ") {
-                    return serde_json::from_str(data).unwrap();
+                    return Some(serde_json::from_str(data).unwrap());
                 }
             }
-            let chunk = self.stream.read_chunk().unwrap();
-            assert!(!chunk.is_empty(), "the stream has ended");
+            let chunk = self.stream.read_chunk().ok().filter(|chunk| !chunk.is_empty())?;
             self.unread += str::from_utf8(&chunk).unwrap();
         }
     }
@@ -111,6 +122,7 @@ fn a_screen_uses_its_contract_and_files_through_all_versions() {
     let [ada, bob] = ["ada", "bob"].map(|person| board.screen_of(person));
     screens::a_call_is_the_visitors_and_takes_effect_once(&board, &ada);
     screens::each_tab_gets_its_own_changed_answers(&board, &ada, &bob);
+    screens::an_unknown_query_stops_no_other(&ada);
     screens::a_hundred_tabs_hold_no_instance(&ada);
     screens::a_revoked_visitor_gets_no_further_answer(&board, &ada);
     screens::files_stream_in_and_out(&board, &ada);

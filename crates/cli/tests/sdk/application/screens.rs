@@ -14,7 +14,7 @@ pub(super) fn a_call_is_the_visitors_and_takes_effect_once(board: &Board, ada: &
 
     let elsewhere = json!({"program": "sys", "method": "put", "args": {}});
     ada.0.send_json("POST /.althing/call", &elsewhere).says(400, "program");
-    ada.query("logs").has_status(403);
+    ada.query("logs").says(404, "reload the page");
     Screen(ada.0.without("cookie")).add("stranger").has_status(401);
     Screen(ada.0.with("origin", "http://other.localhost")).add("forged").has_status(403);
 }
@@ -35,6 +35,14 @@ pub(super) fn each_tab_gets_its_own_changed_answers(board: &Board, ada: &Screen,
     assert_eq!(outputs(), [json!(["one", "three"]), json!(["two"]), json!(["two"])]);
 }
 
+pub(super) fn an_unknown_query_stops_no_other(ada: &Screen) {
+    let mut tab = ada.follow_all(&["renamed", "count"]);
+    let mut events = [tab.next(), tab.next()];
+    events.sort_by_key(|event| event["query"].as_u64());
+    assert_eq!(events[0]["error"]["kind"], "not-found");
+    assert_eq!(events[1]["output"], 3);
+}
+
 pub(super) fn a_hundred_tabs_hold_no_instance(ada: &Screen) {
     let mut tabs = Vec::from_iter((0..100).map(|_| ada.follow("count")));
     tabs.iter_mut().for_each(|tab| assert_eq!(tab.next()["output"], 3));
@@ -51,7 +59,7 @@ pub(super) fn a_revoked_visitor_gets_no_further_answer(board: &Board, ada: &Scre
     board.house.says("role remove household finn");
     ada.add("five").ok();
     for (screen, mut tab) in [eve, finn].into_iter().zip(tabs) {
-        assert_eq!(tab.next()["error"]["kind"], "denied");
+        assert_eq!(tab.try_next().filter(|event| event["error"]["kind"] != "denied"), None);
         screen.add("late").has_status(403);
     }
 }
@@ -60,7 +68,11 @@ pub(super) fn files_stream_in_and_out(board: &Board, ada: &Screen) {
     let photo = board.house.random("photo", 4_500_000);
     let stored = ada.0.send("POST /.althing/files/K%C3%BCche.bin", &photo).json();
     let path = stored["path"].as_str().unwrap();
-    assert!(board.house.bytes(&format!("file get {path} -")) == photo);
+    assert!(board.house.bytes(&format!("file get {path} - --token-file keeper")) == photo);
+    // The folder is private, so visitors reach it only through the application.
+    for line in [format!("file get {path} -"), format!("file rm {path}")] {
+        assert_ne!(board.house.run(&format!("{line} --token-file ada")).code, 0, "{line}");
+    }
 
     let encoded = path.replace('ü', "%C3%BC");
     let address = encoded.replace("/board/", "/.althing/files/");

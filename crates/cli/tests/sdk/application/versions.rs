@@ -51,6 +51,10 @@ pub(super) fn an_upgrade_changes_every_part_and_drops_grants(board: &Board, scre
 }
 
 pub(super) fn removal_stops_the_contract_and_keeps_its_data(board: &Board, screen: &Screen) {
+    for verb in ["rollback", "disable", "enable"] {
+        board.house.ends(&format!("{verb} board"), 5, &format!("althing extension {verb} board"));
+    }
+    board.house.says("extension disable board");
     board.house.says("extension remove board --yes");
     assert_ne!(screen.add("late").status, 200);
     assert_ne!(board.house.run("query board count --token-file ada").code, 0);

@@ -49,7 +49,7 @@ export function query(method, args = {}) {
 }
 
 /** Stores a `File`, and gives its path in the realm. */
-export async function upload(file, name = file.name) {
+export async function upload(file, name = file.name ?? "upload") {
   const response = await post(`files/${encodeURIComponent(name)}`, { body: file });
   return (await response.json()).path;
 }
@@ -169,10 +169,10 @@ function ofStatus(status) {
   const message = {
     401: "You are signed out. Reload the page to sign in.",
     403: "You no longer have access to this app.",
+    404: "This app has been removed or changed. Reload the page.",
   }[status];
-  return new Refusal(
-    message ? { kind: "denied", message } : { kind: "not-found", message: `The app answers ${status}.` },
-  );
+  const kind = status === 404 ? "not-found" : "denied";
+  return new Refusal({ kind, message: message ?? `The app answers ${status}.` });
 }
 
 function asRefusal(error) {

@@ -93,9 +93,12 @@ export async function call<Name extends Operation>(
 }
 
 /** A busy node says nothing about an earlier attempt that `isInDoubt`. */
-function isUnanswered(error: unknown, isInDoubt = false): boolean {
-  if (isInDoubt && isKind(error, "exhausted")) return true;
-  return error instanceof Away || isKind(error, "unavailable");
+function isUnanswered(error: unknown, isInDoubt: boolean): boolean {
+  return (
+    error instanceof Away ||
+    isKind(error, "unavailable") ||
+    (isInDoubt && isKind(error, "exhausted"))
+  );
 }
 
 /** Runs `read`, and runs it again if its member has failed and the page has moved. */

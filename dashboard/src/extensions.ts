@@ -39,6 +39,6 @@ export function lacksGrants({ active }: Extension): boolean {
 }
 
 export function isAmong(permits: Permit[], permit: Permit): boolean {
-  const fields = ["program", "method", "prefix", "for_contract"] as const;
-  return permits.some((one) => fields.every((field) => one[field] === permit[field]));
+  // The node writes the fields in one order.
+  return permits.some((one) => JSON.stringify(one) === JSON.stringify(permit));
 }

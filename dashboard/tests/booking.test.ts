@@ -51,7 +51,11 @@ test("two people book at once, and the serving host dies amid the payment", { sk
   try {
     const open = async (name: string) => {
       const args = ["token", "new", name, "--role", "household"];
-      const page = await openHome(t, browser, (await first.node.run<{ token: string }>(...args)).token);
+      const page = await openHome(
+        t,
+        browser,
+        (await first.node.run<{ token: string }>(...args)).token,
+      );
       await page.getByRole("link", { name: "Workshop" }).tap();
       await slot(page, 9).getByText("free").waitFor();
       return page;
@@ -66,7 +70,9 @@ test("two people book at once, and the serving host dies amid the payment", { sk
     const found = await Promise.all(buttons);
     await Promise.all(found.map((button) => button?.evaluate((it: HTMLElement) => it.click())));
     for (const page of [ann, bob]) await slot(page, 9).getByText("paying").waitFor();
-    const [winner, loser] = (await slot(ann, 9).innerText()).includes("ann") ? ["ann", bob] : ["bob", ann];
+    const [winner, loser] = (await slot(ann, 9).innerText()).includes("ann")
+      ? ["ann", bob]
+      : ["bob", ann];
     await loser.getByRole("alert").getByText("laser: is taken").waitFor();
     await eventually(async () => assert.equal((await charges()).length, 1));
 
@@ -86,6 +92,8 @@ test("two people book at once, and the serving host dies amid the payment", { sk
   const keys: string[] = await charges();
   assert.ok(keys.length > 2, "the first charge was sent again");
   assert.equal(new Set(keys).size, 2, "each booking has one key");
-  const rows = await house.member("cellar").node.printed("program", "export", "booking", "bookings");
+  const rows = await house
+    .member("cellar")
+    .node.printed("program", "export", "booking", "bookings");
   assert.equal(rows.trim().split("\n").length, 3, rows);
 });

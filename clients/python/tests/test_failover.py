@@ -202,7 +202,9 @@ class Trust(InARealm):
         nodes = [self.client(token, self.one.url) for token in tokens]
         for node, token in zip(nodes, tokens, strict=True):
             self.assertEqual(node.call(QUERY), self.one.url)
-            self.assertEqual(self.failure(Node.from_token, token).kind, "invalid")
+            error = self.failure(Node.from_token, token)
+            self.assertEqual(error.kind, "invalid")
+            self.assertIn("only on loopback", error.message)
         self.one.kill()
         for node in nodes:
             self.assertEqual(self.failure(node.call, QUERY).kind, "unavailable")

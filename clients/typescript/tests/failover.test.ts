@@ -227,7 +227,8 @@ test("a token without members stays at its node", async (context) => {
   const cut = [...tails.map((tail) => SECRET + tail), token.slice(0, -20)];
   const tokens = [...cut, tokenOf(), tokenOf("a/b")];
   const nodes = tokens.map((each) => client(each, one.url));
-  for (const each of tokens) assert.throws(() => Node.fromToken(each), { kind: "invalid" });
+  const refusal = { kind: "invalid", message: /only on loopback/ };
+  for (const each of tokens) assert.throws(() => Node.fromToken(each), refusal);
   for (const node of nodes) assert.equal(await query(node), one.url);
   one.kill();
   for (const node of nodes) await assert.rejects(query(node), { kind: "unavailable" });

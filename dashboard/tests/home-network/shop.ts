@@ -32,7 +32,11 @@ reason = "To show the list."
 `;
 
 /** Builds a tutorial's project outside the hosts' network, because the first build downloads its tools. */
-export async function build(project: string, kind = "extension", name = "shopping"): Promise<string> {
+export async function build(
+  project: string,
+  kind = "extension",
+  name = "shopping",
+): Promise<string> {
   const env = {
     ...process.env,
     ALTHING_TOOLS: join(REPOSITORY, "target/tools"),

@@ -18,7 +18,7 @@ althing() {
         shift 3
         answered extension install "$package" "$@"
         ;;
-    *" extension install "* | *" extension grant "*) answered "$@" ;;
+    *" extension install "* | *" extension grant "* | " deploy "*) answered "$@" ;;
     *" job install photo-thumbnails ") timeout 300 althing job install "$HOME/target/tasks/$3.wasm" ;;
     *" up --data "*" --board simulated "*) with_interpreter "$@" ;;
     *" init --data "*" --board simulated "*) with_sensor "$@" ;;

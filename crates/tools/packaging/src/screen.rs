@@ -49,22 +49,30 @@ pub(crate) fn compile(
         out,
         program: npm(tools, COMPILER, &[COMPILER])?.join(".bin/tsc"),
     };
-    let mut errors = compiler.errors(&typed)?;
-    if !errors.is_empty() {
+    let mut diagnostics = compiler.run(&typed)?;
+    if !diagnostics.is_empty() {
         write_if_changed(&untyped, declarations::of(None).as_bytes())?;
-        let anyway = compiler.errors(&untyped)?;
-        let is_in_javascript =
-            |error: &str| error.split('(').next().is_some_and(|file| file.ends_with("js"));
-        errors.retain(|error| !is_in_javascript(error) || !anyway.contains(error));
+        let anyway = compiler.run(&untyped)?;
+        diagnostics.retain(|it| !it.is_in_javascript() || !anyway.contains(it));
     }
-    if !errors.is_empty() {
-        errors.iter().for_each(|error| tools.notify(error));
+    if !diagnostics.is_empty() {
+        diagnostics.iter().for_each(|Diagnostic(lines)| tools.notify(lines));
         return Err(Error::invalid(format!(
             "{}: has type errors, or its screen does not fit its contract; fix the errors above",
             project.name()
         )));
     }
     Ok(screen.strip_prefix(project.dir()).ok().map(|folder| compiler.emitted().join(folder)))
+}
+
+/// What the compiler says of one place. It begins like `screen.js(3,7)`.
+#[derive(PartialEq)]
+struct Diagnostic(String);
+
+impl Diagnostic {
+    fn is_in_javascript(&self) -> bool {
+        self.0.split_once('(').is_some_and(|(file, _)| file.ends_with("js"))
+    }
 }
 
 struct Compiler<'a> {
@@ -79,8 +87,8 @@ impl Compiler<'_> {
         self.out.join("typescript")
     }
 
-    /// Compiles the project with these `declarations` of the contract. Returns each error with its further lines.
-    fn errors(&self, declarations: &Path) -> Result<Vec<String>> {
+    /// Compiles the project with these `declarations` of the contract.
+    fn run(&self, declarations: &Path) -> Result<Vec<Diagnostic>> {
         let (dir, sdk) = (self.project.dir(), self.project.sdk().join("types"));
         let parts =
             [CONTRACT, EXTENSION, &format!("{TASKS}/*")].map(|part| dir.join(part).join("*.ts"));
@@ -98,20 +106,20 @@ impl Compiler<'_> {
         let mut tsc = Command::new(&self.program);
         let ran = tsc.args(["--pretty", "false", "--project"]).arg(file).current_dir(dir).output();
         let ran = ran.map_err(|error| file_error(&self.program, &error))?;
-        let mut errors = Vec::<String>::new();
+        let mut diagnostics = Vec::new();
         for line in String::from_utf8_lossy(&ran.stdout).lines() {
-            match errors.last_mut() {
-                Some(error) if line.starts_with(' ') => *error += &format!("\n{line}"),
-                _ => errors.push(line.to_owned()),
+            match diagnostics.last_mut() {
+                Some(Diagnostic(lines)) if line.starts_with(' ') => *lines += &format!("\n{line}"),
+                _ => diagnostics.push(Diagnostic(line.to_owned())),
             }
         }
-        if errors.is_empty() && !ran.status.success() {
+        if diagnostics.is_empty() && !ran.status.success() {
             return Err(Error::unavailable(format!(
                 "tsc: {}: {}",
                 ran.status,
                 String::from_utf8_lossy(&ran.stderr)
             )));
         }
-        Ok(errors)
+        Ok(diagnostics)
     }
 }

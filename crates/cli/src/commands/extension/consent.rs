@@ -106,11 +106,14 @@ impl Answers {
                 "--grant {wrong}: no such request; this version has {count}, numbered from 1"
             )));
         }
+        if version.has_contract && self.grant.is_none() {
+            return to_whole_list(version);
+        }
         for (number, request) in open(version) {
             let is_allowed = match &self.grant {
                 Some(Choice::All) => Some(true),
                 Some(Choice::Numbers(numbers)) => Some(numbers.contains(&number)),
-                None => ask(&question(number, count, request), "--grant")?,
+                None => ask(&format!("{}\nAllow?", described(number, count, request)), "--grant")?,
             };
             match is_allowed {
                 Some(true) => grants.extend_from_slice(&request.grants),
@@ -120,6 +123,17 @@ impl Answers {
         }
         Ok(Some(grants))
     }
+}
+
+/// Asks once, because the parts of an application do not work without each other's grants.
+fn to_whole_list(version: &VersionShown) -> Result<Option<Vec<Permit>>> {
+    let mut grants = Vec::new();
+    for (number, request) in open(version) {
+        eprintln!("{}", described(number, version.requests.len(), request));
+        grants.extend_from_slice(&request.grants);
+    }
+    let is_allowed = grants.is_empty() || ask("\nAllow all of this?", "--grant")? == Some(true);
+    Ok(is_allowed.then_some(grants))
 }
 
 /// Iterates over the ungranted requests and their 1-based numbers.
@@ -165,10 +179,10 @@ fn recall_answers(active: Option<&VersionShown>, staged: &VersionShown) {
     }
 }
 
-fn question(number: usize, count: usize, request: &RequestShown) -> String {
+fn described(number: usize, count: usize, request: &RequestShown) -> String {
     let deeds: Vec<_> = request.words.iter().map(|words| printable(words)).collect();
     format!(
-        "\nRequest {number} of {count}. The author's reason: {}\n  It may {}.\nAllow?",
+        "\nRequest {number} of {count}. The author's reason: {}\n  It may {}.",
         quoted(&request.reason),
         deeds.join(".\n  It may ")
     )

@@ -8,6 +8,7 @@ use althing_harness::{
     web::{Exchange, Response, WebClient},
 };
 use serde_json::{Value, json};
+use std::fs;
 
 const MANIFEST: &str = "name = 'board'
 version = '1'
@@ -130,6 +131,35 @@ fn a_screen_uses_its_contract_and_files_through_all_versions() {
     versions::a_failed_deployment_leaves_every_part(&board, &ada);
     versions::an_upgrade_changes_every_part_and_drops_grants(&board, &ada);
     versions::removal_stops_the_contract_and_keeps_its_data(&board, &ada);
+}
+
+#[test]
+fn reminders_beyond_their_limit_stop_no_payment() {
+    let house = House::new();
+    house.says("new app booking --lang js");
+    for file in ["althing.toml", "contract/app.js", "extension/app.js", "screen/screen.js"] {
+        house.take(&format!("docs/examples/booking/{file}"), &format!("booking/{file}"));
+    }
+    fs::remove_dir_all(house.user.path("booking/contract/tests")).unwrap();
+    // These lie in the past, so each reminder is due as soon as its booking is paid.
+    let book = |start| {
+        format!(
+            "{{ call = 'book', as = 'ada', args = {{ machine = 'm{start}', start = {start}, end = 99 }} }},\n"
+        )
+    };
+    let scenario = format!(
+        "people = {{ ada = ['household'] }}
+        credentials = {{ reminders = 'https://push.example/' }}
+        step = [
+            {{ stub = 'POST https://push.example/' }},
+            {{ stub = 'POST https://bank.example/charges' }},
+            {}
+            {{ query = 'day', args = {{ start = 44 }}, contains = [{{ id = 35, paid = true }}] }},
+        ]",
+        String::from_iter((10..45).map(book))
+    );
+    house.user.write("booking/tests/scenario.toml", &scenario);
+    assert!(house.says("test booking").contains("38 steps"));
 }
 
 fn template_passes_its_tests(language: &str) {

@@ -50,6 +50,8 @@ pub(super) fn play(project: &Project, probes: &[&'static str]) -> Vec<Outcome> {
         }
         Kind::Extension => {
             house.says(&format!("extension install {file} --grant all"));
+            let job = house.says(&format!("job submit {name} '{{\"echo\": \"served\"}}' --wait"));
+            assert!(job.contains("served"), "{job}");
             let mut outcomes: Vec<_> = probes.map(|probe| extension(house, name, probe)).collect();
             outcomes.push(throw_in_event(house, name));
             outcomes

@@ -30,6 +30,7 @@ impl<'a> Project<'a> {
             Language::JavaScript => project.overlay_javascript(),
         }
         if column.kind == Kind::Extension {
+            project.edit("althing.toml", "events = ", &format!("jobs = ['{column}']\nevents = "));
             project.edit(
                 "althing.toml",
                 "[settings]\n",

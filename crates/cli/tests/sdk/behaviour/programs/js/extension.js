@@ -10,6 +10,10 @@ export default class Probes extends Extension {
     return this.playSetting("in_event");
   }
 
+  onJob(job) {
+    return job.arguments.echo;
+  }
+
   playSetting(name) {
     const probe = this.client.config.settings[name];
     if (!probe) return undefined;

@@ -11,6 +11,9 @@ class Probes(Extension):
     def on_event(self, event):
         return self.play_setting("in_event")
 
+    def on_job(self, job):
+        return job.arguments["echo"]
+
     def play_setting(self, name):
         probe = self.client.config.settings[name]
         if not probe:

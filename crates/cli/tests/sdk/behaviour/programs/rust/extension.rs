@@ -2,7 +2,7 @@ mod probes;
 
 use althing_sdk::{
     extension,
-    extension::{Client, Event, Extension, Progress, Result},
+    extension::{Client, Event, Extension, Job, Progress, Result, serde_json::Value},
     info,
 };
 
@@ -17,6 +17,10 @@ impl Extension for Probes {
     fn on_event(&mut self, client: &Client, _: Event) -> Result<Progress> {
         play_setting(client, "in_event");
         Ok(Progress::Done)
+    }
+
+    fn on_job(&mut self, _: &Client, job: Job) -> Result<Value> {
+        Ok(job.arguments["echo"].clone())
     }
 }
 

@@ -21,6 +21,8 @@ const QUERIES_MAX: usize = 32;
 const BEAT_INTERVAL: Duration = Duration::from_secs(5);
 /// A client that takes no event for this long is dropped. It misses nothing, since it resumes with the current answers.
 const STALL_MAX: Duration = Duration::from_secs(30);
+/// An app's visitor is checked for each piece of a response, which costs more than copying this much.
+const COPIED_BYTES_MAX: usize = 4 << 10;
 
 /// Checks a caller's grant for one query, and words its refusal.
 pub(crate) type Check = fn(&Host, &Caller, &RequiredGrant) -> Result<()>;
@@ -57,7 +59,7 @@ struct Feed {
     caller: Caller,
     queries: Vec<Arc<Query>>,
     check: Check,
-    /// Each event comes in pieces, so that the followers of a run share the bytes of its answer.
+    /// A large event comes in pieces, so that the followers of a run share the bytes of its answer.
     events: mpsc::Sender<Vec<Bytes>>,
     _permit: Permit,
 }
@@ -136,5 +138,6 @@ impl Feed {
 /// Adds the number of its query to `answer`.
 fn event(number: usize, answer: &Answer) -> Vec<Bytes> {
     let head = format!("event: answer\nid: {}\ndata: {{\"query\":{number},", answer.index);
-    vec![head.into(), answer.json.slice(1..), Bytes::from_static(b"\n\n")]
+    let pieces = vec![head.into(), answer.json.slice(1..), Bytes::from_static(b"\n\n")];
+    if answer.json.len() <= COPIED_BYTES_MAX { vec![pieces.concat().into()] } else { pieces }
 }

@@ -3,7 +3,7 @@
 use super::{Answer, Query};
 use crate::admission::Permit;
 use crate::host::{Host, stopping};
-use crate::server::refused_event;
+use crate::server::{Hangup, refused_event};
 use althing_operations::{Caller, Freshness, task::spawn};
 use althing_protocol::{Error, RequiredGrant, Result};
 use althing_realm::Consulted;
@@ -34,6 +34,7 @@ pub(crate) async fn open(
     queries: Vec<Query>,
     check: Check,
     permit: Permit,
+    hangup: Hangup,
 ) -> Result<Response> {
     if !(1..=QUERIES_MAX).contains(&queries.len()) {
         return Err(Error::invalid(format!("live queries: follow 1 to {QUERIES_MAX} at once")));
@@ -41,7 +42,8 @@ pub(crate) async fn open(
     host.rate(&caller, &caller.key, queries.len())?;
     let (events, sent) = mpsc::channel(1);
     let queries = queries.into_iter().map(Arc::new).collect();
-    let feed = Feed { host: Arc::clone(host), caller, queries, check, events, _permit: permit };
+    let feed =
+        Feed { host: Arc::clone(host), caller, queries, check, events, hangup, _permit: permit };
     host.realm.view(Freshness::Linearizable).await?;
     let refusals = feed.refusals()?;
     spawn(feed.run(refusals));
@@ -61,6 +63,7 @@ struct Feed {
     check: Check,
     /// A large event comes in pieces, so that the followers of a run share the bytes of its answer.
     events: mpsc::Sender<Vec<Bytes>>,
+    hangup: Hangup,
     _permit: Permit,
 }
 
@@ -131,7 +134,11 @@ impl Feed {
     }
 
     async fn send(&self, event: Vec<Bytes>) -> bool {
-        matches!(timeout(STALL_MAX, self.events.send(event)).await, Ok(Ok(())))
+        let sent = timeout(STALL_MAX, self.events.send(event)).await;
+        if sent.is_err() {
+            self.hangup.0.cancel();
+        }
+        matches!(sent, Ok(Ok(())))
     }
 }
 

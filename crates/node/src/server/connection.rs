@@ -7,13 +7,17 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpStream;
 use tokio_rustls::{LazyConfigAcceptor, server::TlsStream};
-use tokio_util::either::Either;
+use tokio_util::{either::Either, sync::CancellationToken};
 
 /// The first byte of a TLS handshake. No HTTP request starts with it.
 const HANDSHAKE: u8 = 0x16;
 
 /// The underlying TCP or TLS stream.
 pub(super) type Stream = Either<TcpStream, TlsStream<TcpStream>>;
+
+/// Closes a request's connection. Ending a response would not do, since a client that does not read never gets its end.
+#[derive(Clone, Default)]
+pub(crate) struct Hangup(pub(crate) CancellationToken);
 
 /// An established connection.
 pub(super) struct Opened {

@@ -2,7 +2,7 @@
 
 use super::capsules::{get::send, put::put};
 use super::http::{answer, from_json};
-use super::{bodies, refusal::Refusal, refusal::Reply};
+use super::{Hangup, bodies, refusal::Refusal, refusal::Reply};
 use crate::callers::{LOCAL, revoked};
 use crate::host::{Host, KeyHeaders};
 use crate::live_queries::{self, Query};
@@ -81,6 +81,7 @@ async fn serve_contract(
     let caller =
         host.visitors.sign_in(&host.realm, device).ok_or_else(|| revoked("of this browser"))?;
     let keys = KeyHeaders::of(request.headers())?;
+    let hangup = request.extensions().get::<Hangup>().cloned().unwrap_or_default();
     let body = bodies::read(host, request.into_body()).await?;
     let operation = match route {
         ContractRoute::Call => PROGRAM_CALL.name(),
@@ -88,7 +89,7 @@ async fn serve_contract(
     };
     let _share = host.memory_for(operation, &body).await?;
     if route == ContractRoute::Live {
-        return follow(host, caller, program, &body).await;
+        return follow(host, caller, program, &body, hangup).await;
     }
     let Method { method, args } = from_json("body", &body)?;
     allow_visitor(host, &caller, &RequiredGrant::new(program, &method))?;
@@ -101,12 +102,18 @@ async fn serve_contract(
     answer(operation, &output)
 }
 
-async fn follow(host: &Arc<Host>, caller: Caller, program: &str, body: &Bytes) -> Reply<Response> {
+async fn follow(
+    host: &Arc<Host>,
+    caller: Caller,
+    program: &str,
+    body: &Bytes,
+    hangup: Hangup,
+) -> Reply<Response> {
     let methods: Vec<Method> = from_json("body", body)?;
     let queries = methods.into_iter().map(|it| Query::new(program, it.method, &it.args));
     let queries = queries.collect::<Result<_>>()?;
     let permit = host.admission.screens.take()?;
-    Ok(live_queries::open(host, caller, queries, allow_visitor, permit).await?)
+    Ok(live_queries::open(host, caller, queries, allow_visitor, permit, hangup).await?)
 }
 
 /// Visitors have a grant for each method, so one that they lack does not exist.

@@ -36,6 +36,7 @@ pub(crate) mod waiting;
 mod watch;
 mod webdav;
 
+pub(crate) use connection::Hangup;
 pub(crate) use watch::refused as refused_event;
 
 use crate::host::Host;
@@ -177,12 +178,15 @@ async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher,
     let way = host.reach.classify(way);
     let asked = Arc::new(AtomicBool::new(false));
     let noted = Arc::clone(&asked);
+    let hangup = Hangup::default();
+    let hung_up = hangup.0.clone();
     let note = move |mut request: Request<_>| {
         noted.store(true, Ordering::Relaxed);
         // Pass the connection details to the authentication middleware.
         request.extensions_mut().insert(way);
         request.extensions_mut().insert(ConnectInfo(peer));
         request.extensions_mut().insert(Arc::clone(&slot));
+        request.extensions_mut().insert(hangup.clone());
         if request.uri().path() == identity::IDENTITY {
             request.extensions_mut().insert(identity::Shown(shown.clone()));
         }
@@ -192,7 +196,7 @@ async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher,
     let service = TowerToHyperService::new(MapRequest::new(router, note));
     let connection =
         builder(head_timeout).serve_connection(TokioIo::new(stream), service).into_owned();
-    let mut connection = std::pin::pin!(watcher.watch(connection));
+    let mut connection = std::pin::pin!(hung_up.run_until_cancelled(watcher.watch(connection)));
     let served = tokio::select! {
         served = &mut connection => served,
         () = sleep_until(until) => {
@@ -202,7 +206,7 @@ async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher,
             connection.await
         }
     };
-    if let Err(error) = served {
+    if let Some(Err(error)) = served {
         tracing::debug!(%error, "connection ended");
     }
 }

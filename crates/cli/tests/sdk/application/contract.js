@@ -1,4 +1,4 @@
-import { contract, ensure, method, text } from "althing";
+import { contract, db, ensure, method, text } from "althing";
 import * as people from "althing/people";
 import { table } from "althing/tables";
 
@@ -15,10 +15,15 @@ export default contract({
       ensure(text !== "", "say something", "empty");
       return notes.insert({ text, by: caller() }).id;
     }),
+    turn: method({}, () => db.putJson("page", db.getJson("page", 0) + 1)),
   },
   queries: {
     count: method({}, () => all().length),
     mine: method({}, () => all().flatMap((note) => (note.by === caller() ? [note.text] : []))),
+    page: method({}, () => String(db.getJson("page", 0)).padEnd(60_000)),
+    endless: method({}, () => {
+      for (;;);
+    }),
     version: method({}, () => VERSION),
   },
   // migrate

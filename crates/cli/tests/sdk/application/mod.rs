@@ -73,6 +73,11 @@ impl Screen {
         self.0.send_json("POST /.althing/call", &json!({"method": "add", "args": {"text": text}}))
     }
 
+    /// Changes the answer of the query `page`.
+    fn turn(&self) {
+        self.0.send_json("POST /.althing/call", &json!({"method": "turn", "args": {}})).ok();
+    }
+
     fn query(&self, method: &str) -> Response {
         self.0.send_json("POST /.althing/query", &json!({"method": method, "args": {}}))
     }
@@ -125,6 +130,8 @@ fn a_screen_uses_its_contract_and_files_through_all_versions() {
     screens::each_tab_gets_its_own_changed_answers(&board, &ada, &bob);
     screens::an_unknown_query_stops_no_other(&ada);
     screens::a_hundred_tabs_hold_no_instance(&ada);
+    screens::a_costly_query_holds_up_no_other(&ada);
+    screens::a_tab_that_does_not_read_is_dropped(&ada);
     screens::a_revoked_visitor_gets_no_further_answer(&board, &ada);
     screens::files_stream_in_and_out(&board, &ada);
     versions::a_renamed_argument_fails_the_build(&board);

@@ -1,6 +1,7 @@
 //! Calls, live queries and files, as a screen uses them.
 
 use super::{Board, Screen, Tab};
+use althing_harness::until;
 use serde_json::{Value, json};
 
 pub(super) fn a_call_is_the_visitors_and_takes_effect_once(board: &Board, ada: &Screen) {
@@ -49,6 +50,25 @@ pub(super) fn a_hundred_tabs_hold_no_instance(ada: &Screen) {
     assert_eq!(ada.0.get("/version").ok(), "1");
     ada.add("four").ok();
     tabs.iter_mut().for_each(|tab| assert_eq!(tab.next()["output"], 4));
+}
+
+pub(super) fn a_costly_query_holds_up_no_other(ada: &Screen) {
+    let mut costly = ada.follow("endless");
+    assert_eq!(costly.next()["error"]["kind"], "exhausted");
+    let mut tab = ada.follow("page");
+    for page in 0..3 {
+        assert_eq!(tab.next()["output"].as_str().unwrap().trim(), page.to_string());
+        ada.turn();
+    }
+}
+
+pub(super) fn a_tab_that_does_not_read_is_dropped(ada: &Screen) {
+    let mut stalled = ada.follow("page");
+    until("the node has hung up", || {
+        ada.turn();
+        stalled.stream.try_write_chunk(b" ").err()
+    });
+    assert!(ada.follow("page").next()["output"].is_string());
 }
 
 pub(super) fn a_revoked_visitor_gets_no_further_answer(board: &Board, ada: &Screen) {

@@ -4,7 +4,9 @@ mod screens;
 mod versions;
 
 use althing_harness::{
-    House, User, share_rust_builds,
+    House, User,
+    page::read,
+    share_rust_builds,
     web::{Exchange, Response, WebClient},
 };
 use serde_json::{Value, json};
@@ -12,7 +14,7 @@ use std::fs;
 
 const MANIFEST: &str = "name = 'board'
 version = '1'
-contract = {}
+contract.fuel_max = 300_000_000
 http = { visitors = ['role:household'], files = 'screen', uploads = '/board' }
 ";
 const SPARE_GRANT: &str = "[[grants]]
@@ -145,7 +147,9 @@ fn reminders_beyond_their_limit_stop_no_payment() {
     let house = House::new();
     house.says("new app booking --lang js");
     for file in ["althing.toml", "contract/app.js", "extension/app.js", "screen/screen.js"] {
-        house.take(&format!("docs/examples/booking/{file}"), &format!("booking/{file}"));
+        house
+            .user
+            .write(&format!("booking/{file}"), &read(&format!("docs/examples/booking/{file}")));
     }
     fs::remove_dir_all(house.user.path("booking/contract/tests")).unwrap();
     // These lie in the past, so each reminder is due as soon as its booking is paid.

@@ -82,8 +82,10 @@ export async function call<Name extends Operation>(
   read: Freshness = "local",
 ): Promise<unknown> {
   const body = write({ operation, input: (input ?? {}) as Json, read });
+  // Signing out starts a call, and forgets the token before that is sent.
+  const used = token.value;
   const send = async (headers = {}) => {
-    const response = await request("/v1/call", { method: "POST", headers, body });
+    const response = await request("/v1/call", { method: "POST", headers, body }, used);
     const answer = await bodyOf(response);
     if (!response.ok || !isObject(answer)) throw refusalIn(answer, response.status);
     return answer.output;
@@ -115,8 +117,11 @@ export async function atAnyMember<T>(read: () => Promise<T>): Promise<T> {
 }
 
 /** Sends a request with the current token. If the node rejects the token, the user is signed out. */
-export async function request(path: string, options: RequestInit): Promise<Response> {
-  const used = token.value;
+export async function request(
+  path: string,
+  options: RequestInit,
+  used = token.value,
+): Promise<Response> {
   const at = server.value;
   const signal = options.signal ? firstOf(options.signal, at.left) : at.left;
   const headers = { ...options.headers, authorization: `Bearer ${used}` };

@@ -21,8 +21,14 @@ impl Removals {
         let removals = instructions.iter().filter(|it| it.program_id == SYS && it.method == METHOD);
         let ids = removals.filter_map(|it| decode::<v1::MemberId>(METHOD, &it.args).ok());
         let members = Vec::from_iter(ids.map(|member| member.id));
+        // An instruction may also carry an idempotency key, so it is not compared whole.
+        let has = |wanted: v1::Instruction| {
+            instructions.iter().any(|it| {
+                it.program_id == SYS && it.method == wanted.method && it.args == wanted.args
+            })
+        };
         let mut guarded = members.clone();
-        guarded.retain(|id| !instructions.contains(&sys::member_lose_files(*id)));
+        guarded.retain(|id| !has(sys::member_lose_files(*id)));
         (!members.is_empty()).then_some(Self { author, members, guarded })
     }
 

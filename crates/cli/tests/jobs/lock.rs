@@ -231,7 +231,8 @@ fn lock_adopts_only_its_own_lease_after_a_lost_response() {
     let flags = "a --ttl 1h --no-wait --note same";
     let mut lock = start(&house, &format!("{flags} --url {}", lossy_relay(&house)), "echo $$; cat");
     assert!(pids(&mut lock).is_some(), "{:?}", end(lock));
-    house.ends("log tail", 0, "renewed");
+    // The request was sent again with its idempotency key, and got the first outcome.
+    assert_eq!(house.says("log tail").matches("acquired the lease a").count(), 2);
     house.ends(&format!("lock {flags} -- true"), 5, "is held");
     assert!(lock.wait().unwrap().success());
 }

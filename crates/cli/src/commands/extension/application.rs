@@ -16,7 +16,7 @@ use std::path::Path;
 /// Whether `source` is the project or the package of an application.
 pub(in crate::commands) fn is_application(source: &Path) -> Result<bool> {
     let manifest = match source.is_dir() {
-        true => Some(source.join("althing.toml")).filter(|file| file.exists()),
+        true => source.join("contract").is_dir().then(|| source.join("althing.toml")),
         false => ManifestFile::beside(source).ok(),
     };
     Ok(manifest

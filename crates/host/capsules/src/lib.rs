@@ -105,7 +105,7 @@ pub use media_type::sniff;
 pub use path::{FilePath, FolderPath};
 pub use placement::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
 pub use policy::Rule;
-pub use private::{HOLDER_METHODS, HOMES};
+pub use private::{HOLDER_METHODS, HOMES, reservation};
 pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use stranded::{Stranded, StrandedContent, StrandedFile};

@@ -1,4 +1,4 @@
-//! Makes a folder private for one holder, if that takes nothing from anybody.
+//! Makes a folder private, if that takes nothing from anybody.
 
 use crate::Capsules;
 use althing_operations::Context;
@@ -11,6 +11,18 @@ pub const HOMES: &str = "/home";
 
 /// What the holder of a private folder may do there.
 pub const HOLDER_METHODS: [&str; 4] = ["get", "list", "put", "delete"];
+
+/// The grant that makes `folder` private.
+pub fn reservation(folder: &str) -> Grant {
+    Grant {
+        subject: NOBODY.into(),
+        program: SYS.into(),
+        method: HOLDER_METHODS.join("|"),
+        prefix: folder.into(),
+        exclusive: true,
+        expires_us: 0,
+    }
+}
 
 impl Capsules {
     /// Makes `folder` private for `holder`, with grants that `grantor` signs. Returns false, and changes nothing, if the
@@ -27,20 +39,34 @@ impl Capsules {
         let (grants, _) = self.realm.grants()?;
         let held = Grant {
             subject: format!("key:{holder}"),
-            program: SYS.into(),
-            method: HOLDER_METHODS.join("|"),
-            prefix: folder.into(),
             exclusive: false,
             // A token lives as long as its last grant, so this one must not outlast the others.
             expires_us: grants.ends_us(&holder).unwrap_or(0),
+            ..reservation(folder)
         };
-        let reservation =
-            Grant { subject: NOBODY.into(), exclusive: true, expires_us: 0, ..held.clone() };
         // The holder goes first, so that an interrupted call can be repeated.
         let is_new = grants.own_grants(&holder).all(|(_, grant)| *grant != held);
-        let steps = is_new.then_some(held).into_iter().chain([reservation]);
+        let steps = is_new.then_some(held).into_iter().chain([reservation(folder)]);
         grantor.submit_each(steps.map(|grant| sys::grant(&grant)).collect()).await?;
         self.realm.view(Freshness::Linearizable).await.map(|_| true)
+    }
+
+    /// Makes `folder` private, unless it is so already. Grants for the folder itself still apply. Returns false, and
+    /// changes nothing, if that would hide files.
+    pub async fn reserve_if_empty(
+        self: &Arc<Self>,
+        grantor: &Context,
+        folder: &str,
+    ) -> Result<bool> {
+        let path = folder.to_owned();
+        let look = self.inspect(Freshness::Linearizable, move |capsules, view| {
+            Ok((capsules.realm.privacy()?.is_private(path.as_bytes()), is_empty(view, &path)?))
+        });
+        let (is_private, is_empty) = look.await?;
+        if !is_private && is_empty {
+            grantor.submit_each(vec![sys::grant(&reservation(folder))]).await?;
+        }
+        Ok(is_private || is_empty)
     }
 
     /// Whether `folder` is empty, and nobody but `holder` has a grant for it or for a path in it.

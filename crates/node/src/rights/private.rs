@@ -1,7 +1,7 @@
 //! Makes folders private, and opens them again.
 
 use super::{Change, Changed, Rights, RightsManager, need_to_plan};
-use althing_capsules::{HOLDER_METHODS, api::Spelling, need, path::composed};
+use althing_capsules::{api::Spelling, need, path::composed, reservation};
 use althing_media::CompanionNames;
 use althing_operations::{
     Context, Nothing,
@@ -245,18 +245,18 @@ impl Rights {
     /// The grants that are lacking for `path` to be the private folder of `holders`. The reservation comes last, so that
     /// the folder does not close if a holder is refused.
     fn closing(&self, path: &str, holders: &[String]) -> Result<Vec<Grant>> {
-        let method = HOLDER_METHODS.join("|");
-        let plain = Grant { program: SYS.into(), prefix: path.into(), ..Grant::default() };
+        let reservation = reservation(path);
         let mut grants = Vec::new();
         for holder in holders {
             grants.push(Grant {
                 subject: holder.clone(),
-                method: format!("{method}|{PAST}"),
+                method: format!("{}|{PAST}", reservation.method),
+                exclusive: false,
                 expires_us: self.end_of_holder(holder)?,
-                ..plain.clone()
+                ..reservation.clone()
             });
         }
-        grants.push(Grant { subject: NOBODY.into(), method, exclusive: true, ..plain });
+        grants.push(reservation);
         grants.retain(|new| self.grants.iter().all(|(_, present)| present != new));
         Ok(grants)
     }

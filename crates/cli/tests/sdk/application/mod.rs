@@ -51,8 +51,6 @@ impl Board {
         ] {
             house.user.write(&format!("board/{file}"), text);
         }
-        house.says("token new keeper --role household --out keeper");
-        house.says("private add /board keeper");
         house.says("deploy board --grant all --yes");
         Self { house }
     }
@@ -136,6 +134,7 @@ fn a_screen_uses_its_contract_and_files_through_all_versions() {
     screens::a_tab_that_does_not_read_is_dropped(&ada);
     screens::a_revoked_visitor_gets_no_further_answer(&board, &ada);
     screens::files_stream_in_and_out(&board, &ada);
+    versions::a_shared_folder_is_refused_for_uploads(&board, &ada);
     versions::a_renamed_argument_fails_the_build(&board);
     versions::a_failed_deployment_leaves_every_part(&board, &ada);
     versions::an_upgrade_changes_every_part_and_drops_grants(&board, &ada);

@@ -88,11 +88,13 @@ pub(super) fn files_stream_in_and_out(board: &Board, ada: &Screen) {
     let photo = board.house.random("photo", 4_500_000);
     let stored = ada.0.send("POST /.althing/files/K%C3%BCche.bin", &photo).json();
     let path = stored["path"].as_str().unwrap();
-    assert!(board.house.bytes(&format!("file get {path} - --token-file keeper")) == photo);
     // The folder is private, so visitors reach it only through the application.
     for line in [format!("file get {path} -"), format!("file rm {path}")] {
         assert_ne!(board.house.run(&format!("{line} --token-file ada")).code, 0, "{line}");
     }
+    board.house.says("token new keeper --role household --out keeper");
+    board.house.says("private add /board keeper");
+    assert!(board.house.bytes(&format!("file get {path} - --token-file keeper")) == photo);
 
     let encoded = path.replace('ü', "%C3%BC");
     let address = encoded.replace("/board/", "/.althing/files/");

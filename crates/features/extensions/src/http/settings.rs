@@ -70,7 +70,7 @@ impl Http {
             .filter(|_| self.uploads != old.and_then(|old| old.uploads.clone()))
         {
             news.push(format!(
-                "Its visitors may upload files of any size into {folder}, where whoever may read that folder sees them."
+                "Its visitors may upload files of any size into {folder}, which becomes a private folder."
             ));
         }
         news

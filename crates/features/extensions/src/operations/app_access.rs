@@ -8,8 +8,8 @@ use crate::{
     },
     record::{APPS, Record},
 };
-use althing_operations::Freshness;
-use althing_protocol::{Kind, Result, sys, v1};
+use althing_operations::{Freshness, text::shell_word};
+use althing_protocol::{Error, Kind, Result, sys, v1};
 use futures::FutureExt;
 
 impl Edit {
@@ -50,6 +50,22 @@ impl Edit {
     /// The reservation stays when the app is removed, like its data.
     pub(super) async fn reserve_data(&self) -> Result<()> {
         self.reserve(layout::reservation()).await
+    }
+
+    /// Closes a folder when it becomes the one for uploads, or all who may read its parent would see them. It stays
+    /// closed when the app is removed, like its data.
+    pub(super) async fn reserve_uploads(&self, new: &Record) -> Result<()> {
+        let [old, new] = [&self.old, new].map(|record| record.http()?.uploads.as_ref());
+        let Some(folder) = new.filter(|_| new != old) else { return Ok(()) };
+        if self.extensions.capsules.reserve_if_empty(&self.context, folder).await? {
+            return Ok(());
+        }
+        Err(Error::conflict(format!(
+            "app {}: is unchanged, because its folder for uploads must be private, and {folder} has files that others \
+             may read; set http.uploads to an empty folder, or first run: althing private add {} HOLDER",
+            self.name,
+            shell_word(folder)
+        )))
     }
 
     /// Closes the components and settings of all apps. It stays too, for the sake of deleted versions.

@@ -37,6 +37,7 @@ impl Edit {
     async fn try_run(&self, new: Record) -> Result<Record> {
         let Self { extensions, name, old, .. } = self;
         let new = Record { run: rand::random(), ..new };
+        self.reserve_uploads(&new).await?;
         // Even the `init` of a trial that fails may store something.
         if new.running().is_some_and(|version| version.has_storage) {
             self.reserve_data().await?;

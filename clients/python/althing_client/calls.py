@@ -8,7 +8,7 @@ from urllib.parse import quote
 from uuid import uuid4
 
 from .connection import Connection, Headers
-from .errors import AlthingError, unavailable
+from .errors import AlthingError, refused, unavailable
 from .failover import Request, perform
 from .member import Member
 from .members import Members
@@ -24,9 +24,11 @@ RELEASED_MAX = 16
 class Call(Request[Any]):
     """`answered` has the client's keys that the realm may forget."""
 
+    _route = "/v1/call"
+
     def __init__(self, operation: str, input: Any, read: Read, answered: SimpleQueue[str]) -> None:
         freshness = f"at-least={read}" if isinstance(read, int) else read
-        self._path = f"/v1/call/{quote(operation, safe=':')}?read={quote(freshness)}"
+        self._path = f"{self._route}/{quote(operation, safe=':')}?read={quote(freshness)}"
         self._body = json.dumps(input)
         self._is_query = operation.startswith("query:")
         self.needs_identity = operation in REPLICATED
@@ -54,7 +56,8 @@ class Call(Request[Any]):
     def send(self, member: Member, connection: Connection) -> Any:
         headers = self._headers(member)
         try:
-            output = connection.json(connection.send("POST", self._path, headers, self._body))
+            answer = connection.json(connection.send("POST", self._path, headers, self._body))
+            output = self._output(answer, connection)
         except AlthingError as error:
             if self.is_fault_of_member(error):
                 self._is_in_doubt = self._key is not None
@@ -76,6 +79,9 @@ class Call(Request[Any]):
     def may_repeat(self, connection: Connection) -> bool:
         return self._is_query or self._key is not None
 
+    def _output(self, answer: Any, connection: Connection) -> Any:
+        return answer
+
     def _headers(self, member: Member) -> Headers:
         if not (self.needs_identity and member.takes_keys):
             if self._key is not None:
@@ -95,3 +101,18 @@ class Call(Request[Any]):
         if self._key is not None and not self._is_in_doubt:
             self._answered.put(self._key)
         self._is_in_doubt = False
+
+
+class Calls(Call):
+    """One call for each of many inputs, in one request. It gives an output or an error for each."""
+
+    _route = "/v1/calls"
+
+    def _output(self, answer: Any, connection: Connection) -> Any:
+        results = [refused(each) if "error" in each else each["output"] for each in answer]
+        if self.may_repeat(connection):
+            # In a repeat, the calls that have taken effect get their first outcome.
+            for result in results:
+                if isinstance(result, AlthingError) and self.is_fault_of_member(result):
+                    raise result
+        return results

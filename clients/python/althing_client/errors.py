@@ -1,4 +1,6 @@
-"""The one exception of this package."""
+"""The exceptions of this package."""
+
+from typing import Any
 
 from .types import Error, Refusal
 
@@ -16,6 +18,18 @@ class AlthingError(Exception):
         self.retry_after_ms = error.get("retry_after_ms")
         #: The `code` and `data` with which a contract has refused. A crash has none.
         self.refusal = error.get("refusal")
+
+
+class CallsFailed(AlthingError):
+    """Some calls of `call_all` failed, and the others have taken effect. The details are the first failure's."""
+
+    def __init__(self, results: list[Any], failed: list[int]) -> None:
+        first: AlthingError = results[failed[0]]
+        count = f"{len(failed)} of {len(results)} calls failed, first that of input {failed[0]}"
+        super().__init__({"kind": first.kind, "message": f"{count}: {first.message}"})
+        self.cause, self.refusal = first.cause, first.refusal
+        #: For each input, its output or its `AlthingError`.
+        self.results = results
 
 
 def refused(refusal: Refusal) -> AlthingError:

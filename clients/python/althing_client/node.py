@@ -3,14 +3,14 @@
 import json
 import os
 from base64 import b64encode
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Any, Self
 
 from . import files
-from .calls import Call
-from .errors import unavailable
+from .calls import Call, Calls
+from .errors import AlthingError, CallsFailed, unavailable
 from .files import Downloaded, LocalPath, Readable, Writable
 from .members import Members
 from .operations import Actions, Queries, Read
@@ -53,6 +53,19 @@ class Node:
         """Runs an operation by its name. `query` and `action` have the same with types."""
         call = Call(operation, {} if input is None else input, read, self._answered_keys)
         return call.run(self._members)
+
+    def call_all(
+        self, operation: str, inputs: Iterable[Any], read: Read = "linearizable"
+    ) -> list[Any]:
+        """Runs an operation for up to 256 inputs at once, and gives their outputs in the same order.
+
+        The calls are independent, and may take effect in any order. If some fail, this raises `CallsFailed`.
+        """
+        calls = Calls(operation, list(inputs), read, self._answered_keys)
+        results: list[Any] = calls.run(self._members)
+        if failed := [at for at, result in enumerate(results) if isinstance(result, AlthingError)]:
+            raise CallsFailed(results, failed)
+        return results
 
     def put_file(
         self,

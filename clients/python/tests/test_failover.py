@@ -138,6 +138,13 @@ class Keys(InARealm):
         self.node.call(ACTION)
         self.assertEqual(self.two.asked[-1].released, "")
 
+    def test_many_calls_are_repeated_if_one_is_in_doubt(self) -> None:
+        doubt = {"error": {"kind": "unavailable", "message": "no leader"}}
+        self.one.serve = lambda it: it.answer(json.dumps([{"output": 1}, doubt]))
+        self.two.serve = lambda it: it.answer(json.dumps([{"output": 1}, {"output": 2}]))
+        self.assertEqual(self.node.call_all(ACTION, [{}, {}]), [1, 2])
+        self.assertTrue(self.one.asked[0].key and self.one.asked[0].key == self.two.asked[0].key)
+
     def test_the_next_action_releases_an_answered_key(self) -> None:
         plain = self.member(None)
         plain.identity = self.one.identity

@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from althing_client import AlthingError, Node
+from althing_client import AlthingError, CallsFailed, Node
 
 from .mock import Answer, certified, serving
 
@@ -33,6 +33,16 @@ class Calls(unittest.TestCase):
             Node.local().query.kv_get({"key": "/a", "key_base64": "YQ=="})
         self.assertEqual(raised.exception.kind, "invalid")
         self.assertIn("given twice", raised.exception.message)
+
+    def test_each_of_many_calls_has_its_result(self) -> None:
+        node = Node.local()
+        keys = [f"/many/{at}" for at in range(256)]
+        node.call_all("action:kv.put.v1", ({"key": key, "value": key} for key in keys))
+        with self.assertRaises(CallsFailed) as raised:
+            node.call_all("query:kv.get.v1", [{"key": keys[-1]}, {"key": "/many/none"}])
+        found, missing = raised.exception.results
+        self.assertEqual((found["value"], missing.kind), (keys[-1], "not-found"))
+        self.assertIn("1 of 2 calls failed, first that of input 1", raised.exception.message)
 
     def test_bytes(self) -> None:
         node = Node.local()

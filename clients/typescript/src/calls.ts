@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Connection } from "./connection.js";
+import type { components } from "./document.js";
 import { AlthingError, unavailable } from "./error.js";
 import { perform, type Request } from "./failover.js";
 import type { Member } from "./member.js";
@@ -18,6 +19,7 @@ export type Read = "linearizable" | "local" | number;
 
 export class Call implements Request<unknown> {
   readonly needsIdentity: boolean;
+  protected readonly route: string = "/v1/call";
   private readonly path: string;
   private readonly body: string;
   private readonly isQuery: boolean;
@@ -33,7 +35,7 @@ export class Call implements Request<unknown> {
     private readonly answered: string[],
   ) {
     const freshness = typeof read === "number" ? `at-least=${read}` : read;
-    this.path = `/v1/call/${operation}?${new URLSearchParams({ read: freshness })}`;
+    this.path = `${operation}?${new URLSearchParams({ read: freshness })}`;
     this.body = JSON.stringify(input);
     this.isQuery = operation.startsWith("query:");
     this.needsIdentity = REPLICATED.has(operation);
@@ -57,10 +59,11 @@ export class Call implements Request<unknown> {
   }
 
   async send(member: Member, connection: Connection): Promise<unknown> {
-    const { path, body } = this;
+    const path = `${this.route}/${this.path}`;
     const headers = this.headersFor(member);
     try {
-      const output = await connection.json({ method: "POST", path, headers, body });
+      const answer = await connection.json({ method: "POST", path, headers, body: this.body });
+      const output = this.outputOf(answer);
       this.settle();
       member.keep(connection);
       return output;
@@ -86,6 +89,10 @@ export class Call implements Request<unknown> {
     return this.isQuery || this.key !== undefined;
   }
 
+  protected outputOf(answer: unknown): unknown {
+    return answer;
+  }
+
   private headersFor(member: Member): Record<string, string> {
     if (!(this.needsIdentity && member.takesKeys)) {
       if (this.isInDoubt) throw unavailable(`node at ${member.url}: takes no idempotency keys`);
@@ -101,5 +108,19 @@ export class Call implements Request<unknown> {
     // An attempt without an answer may still be on its way, and must find the key.
     if (this.key !== undefined && !this.isInDoubt) this.answered.push(this.key);
     this.isInDoubt = false;
+  }
+}
+
+/** One call for each of many inputs, in one request. It gives an output or an error for each. */
+export class Calls extends Call {
+  protected override readonly route = "/v1/calls";
+
+  protected override outputOf(answer: unknown): unknown[] {
+    const all = answer as { output?: unknown; error?: components["schemas"]["Error"] }[];
+    const results = all.map(({ output, error }) => (error ? new AlthingError(error) : output));
+    // In a repeat, the calls that have taken effect get their first outcome.
+    const fault = results.find((it) => it instanceof AlthingError && this.isFaultOfMember(it));
+    if (fault && this.mayRepeat()) throw fault;
+    return results;
   }
 }

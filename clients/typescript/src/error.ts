@@ -20,6 +20,21 @@ export class AlthingError extends Error {
   }
 }
 
+/** Some calls of `callAll` failed, and the others have taken effect. The details are the first failure's. */
+export class CallsFailed extends AlthingError {
+  /** `results` has, for each input, its output or its `AlthingError`. */
+  constructor(
+    readonly results: unknown[],
+    first: AlthingError,
+  ) {
+    const failed = results.filter((result) => result instanceof AlthingError).length;
+    const count = `${failed} of ${results.length} calls failed, first that of input ${results.indexOf(first)}`;
+    const { kind, code, refusal } = first;
+    const details = { ...(code && { cause: code }), ...(refusal && { refusal }) };
+    super({ kind, message: `${count}: ${first.message}`, ...details }, { cause: first });
+  }
+}
+
 export function unavailable(message: string, cause?: unknown): AlthingError {
   return new AlthingError({ kind: "unavailable", message }, { cause });
 }

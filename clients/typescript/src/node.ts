@@ -3,8 +3,9 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { Call, type Read } from "./calls.js";
+import { Call, Calls, type Read } from "./calls.js";
 import type { components, Operations } from "./document.js";
+import { AlthingError, CallsFailed } from "./error.js";
 import {
   type Downloaded,
   type GetOptions,
@@ -65,6 +66,22 @@ export class Node {
     const read = options?.read ?? "linearizable";
     const call = new Call(operation, input ?? {}, read, this.answeredKeys);
     return (await call.run(this.connections)) as Output<Name>;
+  }
+
+  /**
+   * Runs an operation for up to 256 inputs at once, and gives their outputs in the same order. The
+   * calls are independent, and may take effect in any order. If some fail, this throws `CallsFailed`.
+   */
+  async callAll<Name extends Operation>(
+    operation: Name,
+    inputs: Iterable<Input<Name>>,
+    { read = "linearizable" }: { read?: Read } = {},
+  ): Promise<Output<Name>[]> {
+    const calls = new Calls(operation, [...inputs], read, this.answeredKeys);
+    const results = (await calls.run(this.connections)) as unknown[];
+    const first = results.find((result) => result instanceof AlthingError);
+    if (first) throw new CallsFailed(results, first);
+    return results as Output<Name>[];
   }
 
   /** Stores a file at `path`. It replaces what is there. */

@@ -114,6 +114,16 @@ test("an action in doubt is repeated, and its key stays", async (context) => {
   assert.equal(two.keys.at(-1)?.[1], "");
 });
 
+test("many calls are repeated if one is in doubt", async (context) => {
+  const { one, two, node } = await realm(context);
+  one.identity = two.identity = TAKES_KEYS;
+  const doubt = { error: { kind: "unavailable", message: "no leader" } };
+  one.serve = answer(JSON.stringify([{ output: 1 }, doubt]));
+  two.serve = answer(JSON.stringify([{ output: 1 }, { output: 2 }]));
+  assert.deepEqual(await node.callAll("action:kv.put.v1", [{}, {}]), [1, 2]);
+  assert.ok(one.keys[0]?.[0] && one.keys[0][0] === two.keys[0]?.[0]);
+});
+
 test("the next action releases an answered key", async (context) => {
   const member = await (await realm(context)).plain();
   member.identity = TAKES_KEYS;

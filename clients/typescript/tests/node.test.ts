@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { AlthingError, Node } from "../src/index.js";
+import { AlthingError, CallsFailed, Node } from "../src/index.js";
 import { certified, folderOf, serving } from "./mock.js";
 
 const failsAs = (kind: string) => (error: unknown) =>
@@ -29,6 +29,17 @@ test("each freshness is understood", async () => {
 test("an error has its kind", async () => {
   const both = { key: "/a", key_base64: "YQ==" };
   await assert.rejects(Node.local().call("query:kv.get.v1", both), failsAs("invalid"));
+});
+
+test("each of many calls has its result", async () => {
+  const node = Node.local();
+  const puts = Array.from({ length: 256 }, (_, at) => ({ key: `/all/${at}`, value: `${at}` }));
+  assert.equal((await node.callAll("action:kv.put.v1", puts)).length, 256);
+  const read = node.callAll("query:kv.get.v1", [{ key: "/all/255" }, { key: "/all/none" }]);
+  const failure = await read.catch((error) => error);
+  assert(failure instanceof CallsFailed && failure.kind === "not-found");
+  assert.partialDeepStrictEqual(failure.results[0], { value: "255" });
+  assert.match(failure.message, /1 of 2 calls failed, first that of input 1/);
 });
 
 test("nobody listens", async () => {

@@ -1,8 +1,8 @@
 //! Operation metadata in the registry.
 
-use crate::presets::ON_KEYS;
+use crate::{TypeSchema, presets::ON_KEYS};
 use althing_protocol::SYS;
-use schemars::{JsonSchema, Schema, SchemaGenerator, generate::SchemaSettings};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fmt;
@@ -85,27 +85,14 @@ pub struct Descriptor {
     /// A one-sentence summary.
     pub summary: String,
     /// JSON schema of the input.
-    pub input: Schema,
+    pub input: TypeSchema,
     /// JSON schema of the output.
-    pub output: Schema,
+    pub output: TypeSchema,
     /// The grant that the caller needs.
     pub grant: GrantTemplate,
     /// A valid example input.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub example: Option<Value>,
-    /// The input's Rust type. In a deserialised descriptor, this is an arbitrary JSON value.
-    #[serde(skip, default = "any_json")]
-    pub input_type: AddType,
-    /// The output's Rust type. In a deserialised descriptor, this is an arbitrary JSON value.
-    #[serde(skip, default = "any_json")]
-    pub output_type: AddType,
-}
-
-/// Adds a type to a generator and returns a reference to it, so that a document defines each type once.
-pub type AddType = fn(&mut SchemaGenerator) -> Schema;
-
-fn any_json() -> AddType {
-    SchemaGenerator::subschema_for::<Value>
 }
 
 /// The output of the operation that lists all others.
@@ -139,35 +126,5 @@ pub fn misspelt_method<'a>(
             |it: &&&str| strsim::damerau_levenshtein(method, it) == 1 || it.starts_with(method);
         let near = known.iter().find(is_near)?;
         Some(format!("no operation requires {program}/{method}; did you mean {program}/{near}?"))
-    })
-}
-
-/// The schema for deserialising `T`. References are inlined, so it can be read from top to bottom.
-pub fn input_schema<T: JsonSchema>() -> Schema {
-    settings().into_generator().into_root_schema_for::<T>()
-}
-
-/// The schema for serialising `T`.
-pub(crate) fn output_schema<T: JsonSchema>() -> Schema {
-    settings().for_serialize().into_generator().into_root_schema_for::<T>()
-}
-
-/// Removes a schema's default, which would make the field required in the generated TypeScript client.
-pub(crate) fn without_default(schema: &mut Schema) {
-    schema.remove("default");
-}
-
-/// Rewrites the variants as a plain `enum`. Their doc comments would otherwise produce a `oneOf`, changing the
-/// generated clients.
-pub(crate) fn plain_enum(schema: &mut Schema) {
-    let Some(Value::Array(variants)) = schema.remove("oneOf") else { return };
-    schema.insert("type".into(), "string".into());
-    schema.insert("enum".into(), variants.iter().map(|it| it["const"].clone()).collect());
-}
-
-fn settings() -> SchemaSettings {
-    SchemaSettings::draft2020_12().with(|settings| {
-        settings.meta_schema = None;
-        settings.inline_subschemas = true;
     })
 }

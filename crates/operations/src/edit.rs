@@ -1,6 +1,6 @@
 //! The one way to change a stored setting: name only the fields that are to change.
 
-use crate::descriptor::input_schema;
+use crate::schema::input_schema;
 use althing_protocol::{Error, Hash, Result};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{

@@ -44,6 +44,7 @@ pub mod presets;
 mod rate;
 mod registry;
 mod requirement;
+mod schema;
 pub mod session;
 pub mod shown;
 pub mod sys;
@@ -53,9 +54,7 @@ pub mod text;
 pub mod uptime;
 
 pub use context::{Authority, Caller, Context, Freshness, RequiredGrant};
-pub use descriptor::{
-    AddType, Descriptor, Descriptors, GrantTemplate, OperationKind, input_schema, misspelt_method,
-};
+pub use descriptor::{Descriptor, Descriptors, GrantTemplate, OperationKind, misspelt_method};
 pub use gate::GrantCheck;
 pub use known::known_fields;
 pub use name::{is_unknown_to_node, unknown_operation};
@@ -65,6 +64,7 @@ pub use paths::{Among, Paths};
 pub use rate::RateLimit;
 pub use registry::{Registry, RegistryError};
 pub use requirement::{Quantifier, Requirement, Scope};
+pub use schema::{TypeSchema, input_schema};
 pub use terms::{Effect, Polls, Terms};
 
 /// All replicated actions, which are the operations that become instructions.

@@ -1,6 +1,6 @@
 //! Typed operation names.
 
-use crate::{descriptor::input_schema, edit::PARTIAL};
+use crate::{edit::PARTIAL, schema::input_schema};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};

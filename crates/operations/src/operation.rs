@@ -2,12 +2,11 @@
 
 use crate::{
     Context, Descriptor, Effect, GrantCheck, GrantTemplate, Op, OperationKind, Paths, Polls,
-    RequiredGrant, Requirement, Terms,
-    descriptor::{input_schema, output_schema},
+    RequiredGrant, Requirement, Terms, TypeSchema,
 };
 use althing_protocol::{Error, Kind, Result, idempotency::Once, json::Shape, limits, v1};
 use futures::future::BoxFuture;
-use schemars::{JsonSchema, SchemaGenerator};
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{fmt, sync::Arc};
@@ -375,12 +374,10 @@ fn describe<I: JsonSchema, O: JsonSchema>(
         kind,
         replicated,
         summary: summary.to_owned(),
-        input: input_schema::<I>(),
-        output: output_schema::<O>(),
+        input: TypeSchema::of_input::<I>(),
+        output: TypeSchema::of_output::<O>(),
         grant,
         example: None,
-        input_type: SchemaGenerator::subschema_for::<I>,
-        output_type: SchemaGenerator::subschema_for::<O>,
     })
 }
 

@@ -46,12 +46,13 @@ impl Registry {
                     if kind == descriptor.kind && name::without_alias(&own).is_none() => {}
                 _ => return Err(RegistryError::Name(own)),
             }
-            if descriptor.input.get("additionalProperties") != Some(&Value::Bool(false)) {
+            let input = descriptor.input.inlined();
+            if input.get("additionalProperties") != Some(&Value::Bool(false)) {
                 return Err(RegistryError::UnknownFields(own));
             }
             let paths = operation.terms().paths;
             let mut declared = paths.iter().flat_map(Paths::outer_fields);
-            let fields = &descriptor.input.as_value()["properties"];
+            let fields = &input.as_value()["properties"];
             if let Some(field) = declared.find(|field| fields.get(field).is_none()) {
                 return Err(RegistryError::UnknownPath(own, field));
             }
@@ -90,7 +91,7 @@ impl Registry {
         self.operations.values()
     }
 
-    /// Shared handles to all descriptors. Their schemas take megabytes, so they are not copied.
+    /// Shared handles to all descriptors.
     pub fn shared(&self) -> Vec<Arc<Descriptor>> {
         self.operations.values().map(|operation| Arc::clone(&operation.descriptor)).collect()
     }

@@ -2,6 +2,7 @@
 
 use crate::{Error, Hash, Result, limits, v1};
 use prost::Message;
+use std::mem;
 
 /// The first semantics version that keeps these keys.
 pub const SINCE: u32 = 4;
@@ -42,30 +43,51 @@ impl IdempotencyKey {
     }
 }
 
-/// What makes one request safe to repeat.
+/// What makes one call safe to repeat.
 #[derive(Clone, Debug)]
 pub struct Once {
-    /// The key of this request.
-    pub key: IdempotencyKey,
-    /// Earlier keys of the caller that the realm may forget.
-    pub released: Vec<IdempotencyKey>,
+    key: IdempotencyKey,
+    released: Vec<IdempotencyKey>,
+    part: Option<Part>,
+}
+
+/// The place of a call in a request that has several.
+#[derive(Clone, Copy, Debug)]
+struct Part {
+    request: Digest,
+    call: u32,
 }
 
 impl Once {
-    /// Marks the `instructions` of the request.
+    /// For a request with `key`. The realm may forget the caller's `released` keys.
+    pub fn new(key: IdempotencyKey, released: Vec<IdempotencyKey>) -> Self {
+        Self { key, released, part: None }
+    }
+
+    /// One for each call of a request that has several, in order. A repeat must have the same `operation` and `body`.
+    pub fn for_calls(mut self, operation: &str, body: &[u8]) -> impl Iterator<Item = Self> + use<> {
+        let request = digest(&[operation.as_bytes(), &digest(body)].concat());
+        (0..).map(move |call| Self {
+            key: self.key,
+            released: mem::take(&mut self.released),
+            part: Some(Part { request, call }),
+        })
+    }
+
+    /// Marks the `instructions` of the call.
     pub fn mark(self, instructions: &mut [v1::Instruction]) {
-        let mut encoded = Vec::new();
-        for instruction in &*instructions {
-            encoded.extend(instruction.encode_length_delimited_to_vec());
-        }
-        let request = digest(&encoded);
+        let Part { request, call } = self.part.unwrap_or_else(|| {
+            let encoded = instructions.iter().map(Message::encode_length_delimited_to_vec);
+            Part { request: digest(&Vec::from_iter(encoded).concat()), call: 0 }
+        });
+        let first = call * limits::BATCH_PAYLOADS_MAX as u32;
         let mut released = Vec::from_iter(self.released.iter().map(|key| key.0.to_vec()));
-        for (position, instruction) in (0..).zip(instructions) {
+        for (position, instruction) in (first..).zip(instructions) {
             instruction.idempotency = Some(v1::Idempotency {
                 key: self.key.0.to_vec(),
                 request: request.to_vec(),
                 position,
-                released: std::mem::take(&mut released),
+                released: mem::take(&mut released),
             });
         }
     }

@@ -86,7 +86,7 @@ impl ScenarioCompiler {
         if let Some(key) = &step.key {
             let parse = |key: &String| IdempotencyKey::parse(key.as_bytes());
             let released = step.release.iter().map(parse).collect::<Result<_, _>>()?;
-            Once { key: parse(key)?, released }.mark(&mut instructions);
+            Once::new(parse(key)?, released).mark(&mut instructions);
         }
         let author = step.author.as_str();
         let session = step.session.as_str();

@@ -69,10 +69,8 @@ pub(super) async fn call(context: &Context, name: &str, input: Value) -> Outcome
 fn describe(operation: &Descriptor) -> String {
     let mut description =
         format!("{}\n{}\n\nrequires  {}\n", operation.name, operation.summary, operation.grant);
-    for (title, schema) in
-        [("input", operation.input.as_value()), ("output", operation.output.as_value())]
-    {
-        let _ = write!(description, "\n{title}\n{}", properties(schema));
+    for (title, schema) in [("input", &operation.input), ("output", &operation.output)] {
+        let _ = write!(description, "\n{title}\n{}", properties(schema.inlined().as_value()));
     }
     if let Some(example) = &operation.example {
         let _ = write!(description, "\nexample\n  althing ops call {} '{example}'", operation.name);

@@ -153,7 +153,8 @@ impl Run<'_> {
         let Self { automations, automation, switch, .. } = *self;
         let context = acting::context(automations, automation).await?;
         let node = automations.running_node()?;
-        let schema = node.registry().resolve(&action.operation)?.descriptor().input.as_value();
+        let schema =
+            node.registry().resolve(&action.operation)?.descriptor().input.inlined().to_value();
         if schema["properties"].get("idempotency_key").is_some() {
             let suffix = if place == 0 { String::new() } else { format!("-{place}") };
             let key = format!("{}-{}{suffix}", automation.rule.name, switch.at_ms);

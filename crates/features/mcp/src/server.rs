@@ -139,9 +139,13 @@ fn readable(output: Value) -> CallToolResult {
 fn describe(Tool { name, operation, only_reads: reads, .. }: Tool) -> model::Tool {
     // Many clients show only the description to the model.
     let effect = if reads { "This tool only reads." } else { "This tool makes changes." };
-    model::Tool::new(name, format!("{} {effect}", operation.summary), portable(operation.input))
-        .with_raw_output_schema(portable(operation.output))
-        .with_annotations(ToolAnnotations::new().read_only(reads).destructive(!reads))
+    model::Tool::new(
+        name,
+        format!("{} {effect}", operation.summary),
+        portable(operation.input.inlined()),
+    )
+    .with_raw_output_schema(portable(operation.output.inlined()))
+    .with_annotations(ToolAnnotations::new().read_only(reads).destructive(!reads))
 }
 
 /// Strips non-standard formats such as `uint64`, which strict JSON Schema validators reject.

@@ -51,10 +51,7 @@ impl Releases {
         let once = key.map(|key| {
             // The key is in use again, so a release that came before must not end it later.
             waiting.retain(|released| *released != key);
-            Once {
-                key,
-                released: waiting.split_off(waiting.len().saturating_sub(RELEASED_KEYS_MAX)),
-            }
+            Once::new(key, waiting.split_off(waiting.len().saturating_sub(RELEASED_KEYS_MAX)))
         });
         if !waiting.is_empty() && callers.len() < CALLERS_MAX {
             callers.insert(caller, waiting);

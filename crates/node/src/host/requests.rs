@@ -55,12 +55,23 @@ impl Host {
         input: Value,
         read: Freshness,
     ) -> Result<Value> {
+        let once = self.once(headers, &caller, operation)?;
+        self.run(self.context(caller, read), operation, input, once).await
+    }
+
+    /// What makes a request with these `headers` safe to repeat, if they have a key.
+    pub(crate) fn once(
+        &self,
+        headers: KeyHeaders,
+        caller: &Caller,
+        operation: &str,
+    ) -> Result<Option<Once>> {
         let once = self.releases.exchange(caller.key, headers);
         // A leader of the previous release could not read the instructions.
         if once.is_some() && operation.starts_with("action:") {
             self.realm.check_upgraded("idempotency key")?;
         }
-        self.run(self.context(caller, read), operation, input, once).await
+        Ok(once)
     }
 
     /// Runs a transfer of bytes, which is not an operation. `work` holds the permit until the transfer completes.
@@ -87,7 +98,7 @@ impl Host {
     }
 
     /// Every call from a client or an extension goes through here.
-    async fn run(
+    pub(crate) async fn run(
         &self,
         context: Context,
         operation: &str,

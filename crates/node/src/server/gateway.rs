@@ -1,8 +1,8 @@
 //! What the node does for the visitors of apps, once `althing_apps` has admitted them.
 
 use super::capsules::{get::send, put::put};
-use super::http::{answer, from_json};
 use super::{Hangup, bodies, refusal::Refusal, refusal::Reply};
+use super::{calls::answer, http::from_json};
 use crate::callers::{LOCAL, revoked};
 use crate::host::{Host, KeyHeaders};
 use crate::live_queries::{self, Query};

@@ -2,31 +2,30 @@
 
 use super::{
     admitted::Admitted,
-    bodies::{self, AnswerShare},
+    bodies, calls,
     refusal::{Refusal, Reply},
 };
 use super::{
     board, capsules, downloads, events, follow, identity, lending, live, log, mcp, openapi,
 };
 use super::{own_pages, page, push, sign_in, source, watch, webdav};
-use crate::host::{Host, KeyHeaders, head, memory_for_envelope};
+use crate::host::{Host, head, memory_for_envelope};
 use crate::metrics;
 use althing_operations::{Descriptors, Freshness, text::decode_base64};
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
 use althing_realm::blocking;
 use althing_realm_api::show_outcome;
 use axum::body::Body;
-use axum::extract::rejection::PathRejection;
-use axum::extract::{Path, Query, Request, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header, request::Parts};
+use axum::extract::{Query, Request, State};
+use axum::http::{HeaderMap, HeaderName, StatusCode, Uri, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
-use axum::{Extension, Json, Router};
+use axum::{Json, Router};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use std::sync::Arc;
 
 const METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
@@ -39,8 +38,9 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route("/v1/watch", get(watch::watch))
         .route_layer(from_fn_with_state(Arc::clone(&host), add_index_header));
     let calls = Router::new()
-        .route("/v1/call", post(call))
-        .route("/v1/call/{operation}", post(call_operation))
+        .route("/v1/call", post(calls::by_name))
+        .route("/v1/call/{operation}", post(calls::one))
+        .route("/v1/calls/{operation}", post(calls::many))
         .route_layer(from_fn_with_state(host, bodies::send_in_pieces));
     Router::new()
         .route("/", get(page::file))
@@ -83,74 +83,6 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route("/dav/", any(webdav::serve))
         .route("/dav/{*path}", any(webdav::serve))
         .fallback(no_such_path)
-}
-
-/// An operation, and its input.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct CallRequest {
-    /// Name of the operation, like `query:kv.get.v1`.
-    operation: String,
-    /// The operation's input. Defaults to an empty object.
-    #[serde(default)]
-    input: Value,
-    /// How fresh the result must be.
-    #[serde(default)]
-    read: Freshness,
-}
-
-/// The part of a [`CallRequest`] that is read before its input is built.
-#[derive(Deserialize)]
-struct Named {
-    operation: String,
-}
-
-async fn call(Admitted { host, caller }: Admitted, request: Request) -> Reply<Response> {
-    let keys = KeyHeaders::of(request.headers())?;
-    let body = bodies::read(&host, request.into_body()).await?;
-    let named: Named = serde_json::from_slice(&body).map_err(|error| malformed("body", &error))?;
-    let _share = host.memory_for(&named.operation, &body).await?;
-    let CallRequest { operation, input, read } = from_json("body", &body)?;
-    drop(body);
-    let output = host.call_with(keys, caller, &operation, input, read).await?;
-    answer(&operation, &Value::from_iter([("output", output)]))
-}
-
-pub(super) fn answer(operation: &str, output: &Value) -> Reply<Response> {
-    let json = serde_json::to_vec(output).map_err(|error| Error::internal(error.to_string()))?;
-    let share = AnswerShare::of(operation, json.len())?.map(Extension);
-    let kind = HeaderValue::from_static("application/json");
-    Ok((share, [(header::CONTENT_TYPE, kind)], Body::from(json)).into_response())
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct CallParameters {
-    read: Option<String>,
-}
-
-/// `POST /v1/call/{operation}`: the request body is the input, and the response is the output. A path per operation
-/// lets an API document give each its own schemas.
-async fn call_operation(
-    Admitted { host, caller }: Admitted,
-    operation: Result<Path<String>, PathRejection>,
-    request: Request,
-) -> Reply<Response> {
-    let (Parts { uri, headers, .. }, body) = request.into_parts();
-    let keys = KeyHeaders::of(&headers)?;
-    let Path(operation) = operation.map_err(|error| {
-        Error::invalid(format!(
-            "path {}: {error}; end it with the name of an operation",
-            uri.path()
-        ))
-    })?;
-    let CallParameters { read } = parameters(&uri)?;
-    let read = read.as_deref().map_or(Ok(Freshness::default()), str::parse)?;
-    let body = bodies::read(&host, body).await?;
-    let _share = host.memory_for(&operation, &body).await?;
-    let input = if body.is_empty() { Map::new() } else { from_json("body", &body)? };
-    drop(body);
-    answer(&operation, &host.call_with(keys, caller, &operation, input.into(), read).await?)
 }
 
 /// Instructions signed by their author.
@@ -221,7 +153,7 @@ async fn readyz(State(host): State<Arc<Host>>) -> Reply<Json<Value>> {
 
 async fn wrong_method(uri: Uri) -> Refusal {
     let error = Error::invalid(format!(
-        "{}: does not support this method; /v1/submit, /v1/call and what is below it take POST, all others GET",
+        "{}: does not support this method; /v1/submit and the paths that begin with /v1/call take POST, all others GET",
         uri.path()
     ));
     Refusal::with_status(error, StatusCode::METHOD_NOT_ALLOWED)
@@ -236,13 +168,19 @@ async fn no_such_path(uri: Uri) -> Refusal {
 }
 
 pub(super) fn from_json<T: DeserializeOwned>(field: &str, text: &[u8]) -> Result<T> {
-    let refused = |error| malformed(field, &error);
-    // The first pass reports invalid JSON. The second rejects ambiguous input.
-    serde_json::from_slice::<IgnoredAny>(text).map_err(refused)?;
-    serde_json::from_value(json::read(field, text)?).map_err(refused)
+    serde_json::from_value(json_value(field, text)?).map_err(|error| malformed(field, &error))
 }
 
-fn malformed(field: &str, error: &serde_json::Error) -> Error {
+/// Reads JSON, and refuses what is ambiguous.
+pub(super) fn json_value(field: &str, text: &[u8]) -> Result<Value> {
+    // If it is no JSON at all, serde's error has the line and the column.
+    json::read(field, text).map_err(|ambiguous| match serde_json::from_slice::<IgnoredAny>(text) {
+        Ok(_) => ambiguous,
+        Err(error) => malformed(field, &error),
+    })
+}
+
+pub(super) fn malformed(field: &str, error: &serde_json::Error) -> Error {
     Error::invalid(format!("{field}: {error}"))
 }
 

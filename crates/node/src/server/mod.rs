@@ -6,6 +6,7 @@ mod apple_profile;
 mod apps;
 pub(crate) mod board;
 mod bodies;
+mod calls;
 mod capsules;
 mod connection;
 mod cross_origin;

@@ -3,6 +3,7 @@
 //! All tests share one binary, because each separate binary would recompile the consensus engine.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
+mod calls;
 mod common;
 mod config;
 mod data_dir;

@@ -1,7 +1,7 @@
 //! Inviting, changing and removing members. Joining uses a separate request, not these operations.
 
 use super::done;
-use crate::{Effect, GrantTemplate, Operation, api, descriptor::plain_enum, text};
+use crate::{Effect, GrantTemplate, Operation, api, schema::plain_enum, text};
 use althing_protocol::{Result, SYS, sys, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

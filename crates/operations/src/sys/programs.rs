@@ -1,7 +1,7 @@
 //! Staging, activating, calling and managing programs.
 
 use super::{done, only, only_output, output};
-use crate::{GrantTemplate, Operation, api, descriptor::without_default, text};
+use crate::{GrantTemplate, Operation, api, schema::without_default, text};
 use althing_protocol::{Error, Result, SYS, capsules, sys, v1};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use schemars::JsonSchema;

@@ -466,10 +466,13 @@ fn descriptors_are_complete_and_their_examples_work() {
         let name = &descriptor.name;
         assert!(descriptor.replicated, "{name}");
         assert!(descriptor.summary.ends_with('.'), "{name}");
-        let inputs = fields(&descriptor.input);
-        assert!(!fields(&descriptor.output).is_empty(), "{name}");
+        let inputs = fields(&descriptor.input.inlined());
+        assert!(!fields(&descriptor.output.inlined()).is_empty(), "{name}");
         for reference in ["$ref", "$defs"] {
-            assert!(!descriptor.input.as_value().to_string().contains(reference), "{name}");
+            assert!(
+                !descriptor.input.inlined().as_value().to_string().contains(reference),
+                "{name}"
+            );
         }
         let example = descriptor.example.clone().unwrap();
         assert!(example.as_object().unwrap().keys().all(|key| inputs.contains(key)), "{name}");

@@ -13,7 +13,7 @@ fn read(world: &mut World, author: &SecretKey, number: u64, released: &[u64]) ->
     let key = |number: &u64| IdempotencyKey::parse(number.to_string().as_bytes()).unwrap();
     let get = v1::Op { op: Some(v1::op::Op::Get(v1::Get { key: "/large".into() })) };
     let mut instruction = [sys::txn(&v1::Txn { success: vec![get], ..v1::Txn::default() })];
-    Once { key: key(&number), released: released.iter().map(key).collect() }.mark(&mut instruction);
+    Once::new(key(&number), released.iter().map(key).collect()).mark(&mut instruction);
     let [instruction] = instruction;
     world.run(author, instruction)
 }

@@ -1,7 +1,8 @@
 //! The endpoints that are not operations.
 
 use super::{Object, capsules, downloads, hooks, refusals, schemas, shared};
-use crate::server::http::{CallRequest, SubmitRequest};
+use crate::server::calls::{CALLS_MAX, CallRequest};
+use crate::server::http::SubmitRequest;
 use crate::server::identity::{AUTHORITY, CERTIFICATE, IDENTITY};
 use althing_operations::input_schema;
 use serde_json::{Value, json};
@@ -10,6 +11,7 @@ use serde_json::{Value, json};
 pub(super) fn paths() -> Object {
     let paths = [
         ("/v1/call", json!({ "post": call() })),
+        ("/v1/calls/{operation}", json!({ "post": calls() })),
         ("/v1/submit", json!({ "post": submit() })),
         ("/v1/operations", json!({ "get": operations() })),
         ("/v1/openapi.json", json!({ "get": document() })),
@@ -49,6 +51,36 @@ fn call() -> Value {
             } },
         },
         "responses": answers(refusals::all(), "The output of the operation.", "application/json", output),
+    })
+}
+
+fn calls() -> Value {
+    let operation = json!({
+        "name": "operation",
+        "in": "path",
+        "required": true,
+        "description": "The name of the operation.",
+        "schema": { "type": "string" },
+        "example": "query:kv.get.v1",
+    });
+    let result = json!({
+        "type": "object",
+        "properties": { "output": {}, "error": shared("schemas", "Error") },
+    });
+    let about = "For each input, in order, its output or its error.";
+    json!({
+        "operationId": "Calls",
+        "tags": ["any"],
+        "summary": "Runs an operation for many inputs at once.",
+        "parameters": [operation, shared("parameters", "Read"), shared("parameters", "IdempotencyKey")],
+        "requestBody": {
+            "required": true,
+            "content": { "application/json": {
+                "schema": { "type": "array", "maxItems": CALLS_MAX, "items": {} },
+                "example": [{ "key": "/a" }, { "key": "/b" }],
+            } },
+        },
+        "responses": answers(refusals::all(), about, "application/json", json!({ "type": "array", "items": result })),
     })
 }
 

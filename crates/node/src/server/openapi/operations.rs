@@ -34,7 +34,7 @@ pub(super) fn path(descriptor: &Descriptor) -> Value {
             "x-althing-grant": descriptor.grant,
             "parameters": parameters,
             "requestBody": {
-                "required": descriptor.input.get("required").is_some(),
+                "required": descriptor.input.inlined().get("required").is_some(),
                 "content": { "application/json": body },
             },
             "responses": answers,

@@ -2,10 +2,9 @@
 
 use super::types::{self, Types};
 use super::{Object, operations::identifier, shared};
-use althing_operations::Registry;
+use althing_operations::{Registry, TypeSchema};
 use althing_protocol::{Cause, Kind};
 use althing_realm_api::{ShownEntry, ShownEvent, ShownOutcome};
-use schemars::SchemaGenerator;
 use serde_json::{Value, json};
 
 /// Returns all schemas by name. Each operation has stable aliases for its input and output types.
@@ -19,16 +18,16 @@ pub(super) fn all(registry: &Registry) -> Object {
         ("Refusal", refusal()),
         ("KeyChange", key_change()),
         ("LiveAnswer", live_answer()),
-        ("Event", written.add("log", SchemaGenerator::subschema_for::<ShownEvent>)),
-        ("Entry", written.add("log", SchemaGenerator::subschema_for::<ShownEntry>)),
-        ("Outcome", written.add("log", SchemaGenerator::subschema_for::<ShownOutcome>)),
+        ("Event", written.add("log", &TypeSchema::of_output::<ShownEvent>())),
+        ("Entry", written.add("log", &TypeSchema::of_output::<ShownEntry>())),
+        ("Outcome", written.add("log", &TypeSchema::of_output::<ShownOutcome>())),
     ];
     let mut schemas = Object::from_iter(common.map(|(name, schema)| (name.into(), schema)));
     for operation in registry.list() {
         let name = &operation.name;
         let id = identifier(&operation.name);
-        schemas.insert(format!("{id}Input"), read.add(name, operation.input_type));
-        schemas.insert(format!("{id}Output"), written.add(name, operation.output_type));
+        schemas.insert(format!("{id}Input"), read.add(name, &operation.input));
+        schemas.insert(format!("{id}Output"), written.add(name, &operation.output));
     }
     types::name(read, written, &mut schemas);
     schemas

@@ -5,7 +5,7 @@
 //! first operation, like `KvPage`. If they still collide, each gets the whole operation name, and finally a number.
 
 use super::{Object, operations::identifier};
-use althing_operations::AddType;
+use althing_operations::TypeSchema;
 use schemars::{SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -42,8 +42,8 @@ impl Types {
 
     /// Collects a type of `operation` and its nested types. Returns a provisional reference that [`name`] later
     /// rewrites.
-    pub(super) fn add(&mut self, operation: &str, add_type: AddType) -> Value {
-        let added = add_type(&mut self.generator).to_value();
+    pub(super) fn add(&mut self, operation: &str, schema: &TypeSchema) -> Value {
+        let added = schema.add_to(&mut self.generator).to_value();
         let id = identifier(operation);
         let group = identifier(operation.split([':', '.']).nth(1).unwrap_or(operation));
         for (numbered, schema) in self.generator.take_definitions(true) {

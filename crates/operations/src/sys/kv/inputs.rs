@@ -1,6 +1,6 @@
 //! The inputs of `kv.*`.
 
-use crate::descriptor::{plain_enum, without_default};
+use crate::schema::{plain_enum, without_default};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -72,7 +72,9 @@ async fn is_replaced(damage: impl FnOnce(&File, u64)) {
     cluster.machines[place].kill();
     let path = last_segment(&cluster.machines[place]);
     let segment = File::options().read(true).write(true).open(&path).unwrap();
-    damage(&segment, segment.metadata().unwrap().len());
+    // Zeros follow the records.
+    let used = fs::read(&path).unwrap().iter().rposition(|byte| *byte != 0).unwrap();
+    damage(&segment, used as u64);
     let damaged = fs::read(&path).unwrap();
     let said = cluster.machines[place].refuses_to_start().await;
     assert!(said.contains("the log is damaged"), "{said}");

@@ -2,7 +2,8 @@
 //!
 //! Bytes are written, flushed and acknowledged in non-overlapping batches. So an unreadable record at offset `at` was
 //! acknowledged if a durable offset, from the `durable` file or a later record, exceeds `at`. Otherwise it belongs to
-//! the batch that was being flushed, and the log is truncated at `at`.
+//! the batch that was being flushed, and the log is truncated at `at`. The zeros that `tail.rs` writes ahead are no
+//! record, so the same rule removes them.
 
 use super::Id;
 use super::codec::{APPEND, Change, Changes};
@@ -55,8 +56,10 @@ pub(crate) fn repair_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result
         if durable_beyond(&bytes, whole.end, start, salt) {
             return damage("an acknowledged record is damaged");
         }
-        tracing::warn!(file = %file.display(), at = whole.end, dropped = bytes.len() - whole.end,
-            "dropping a tail that was never acknowledged");
+        if let Some(last) = bytes[whole.end..].iter().rposition(|byte| *byte != 0) {
+            tracing::warn!(file = %file.display(), at = whole.end, dropped = last + 1,
+                "dropping a tail that was never acknowledged");
+        }
         if whole.end > 0 {
             let file = File::options().write(true).open(&file)?;
             file.set_len(whole.end as u64)?;

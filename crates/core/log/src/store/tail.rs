@@ -1,16 +1,25 @@
 //! Appends to the newest segment. `guard.rs` relies on the order of writes and flushes here.
+//!
+//! A flush that makes a file longer must also commit the file system's journal. So small batches overwrite zeros that
+//! an earlier flush has written. Reserving the space with `fallocate` would not do, since its first use is journalled
+//! too. A closed segment has no zeros at its end.
 
 use super::codec::Change;
 use super::files::{self, Files};
 use super::mark::Mark;
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io;
 use std::ops::Range;
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 
 /// Maximum buffer capacity retained between flushes.
 const BUFFER_KEPT_BYTES_MAX: usize = 256 << 10;
+/// How many zeros are written at once.
+const ZEROS_BYTES: usize = 128 << 10;
+/// Larger batches are appended, because writing their place twice would cost more than the journal.
+const OVERWRITING_BYTES_MAX: usize = 16 << 10;
 
 /// The newest segment. After an error, it must not be used again.
 pub(super) struct Tail {
@@ -21,6 +30,8 @@ pub(super) struct Tail {
     file: File,
     /// The segment's byte range within the log, including `buffer`.
     segment: Range<u64>,
+    /// The length of `file`, including the zeros after its records.
+    file_bytes: u64,
     buffer: Vec<u8>,
     /// The changes in `buffer`, with their offsets.
     unwritten: Vec<(Change, Range<u64>)>,
@@ -36,22 +47,32 @@ impl Tail {
     ) -> io::Result<Self> {
         let newest = files.index().newest();
         let file = match newest {
-            Some(start) => File::options().append(true).open(files::path(&files.dir, start))?,
+            Some(start) => File::options().write(true).open(files::path(&files.dir, start))?,
             None => create(&files.dir, 0)?,
         };
         let segment = newest.unwrap_or(0)..files.index().end;
-        let buffer = Vec::new();
-        let unwritten = Vec::new();
-        Ok(Self { files, mark, salt, segment_bytes_max, file, segment, buffer, unwritten })
+        Ok(Self {
+            files,
+            mark,
+            salt,
+            segment_bytes_max,
+            file,
+            file_bytes: segment.end - segment.start,
+            segment,
+            buffer: Vec::new(),
+            unwritten: Vec::new(),
+        })
     }
 
     /// Adds a change. A new segment begins only after the full one is durable.
     pub(super) fn push(&mut self, mut change: Change) -> io::Result<()> {
-        if self.segment.end - self.segment.start > self.segment_bytes_max {
+        if self.records_bytes() > self.segment_bytes_max {
             self.flush()?;
+            self.cut_zeros()?;
             self.files.note_closed(self.segment.clone());
             self.file = create(&self.files.dir, self.segment.end)?;
             self.segment.start = self.segment.end;
+            self.file_bytes = 0;
         }
         if self.segment.is_empty() {
             let state = self.files.index().state;
@@ -61,6 +82,10 @@ impl Tail {
             *mark = self.mark.offset() ^ self.salt;
         }
         self.encode(change)
+    }
+
+    fn records_bytes(&self) -> u64 {
+        self.segment.end - self.segment.start
     }
 
     fn encode(&mut self, change: Change) -> io::Result<()> {
@@ -74,7 +99,13 @@ impl Tail {
 
     /// Makes all changes durable, advances the durable mark, and publishes them to readers.
     pub(super) fn flush(&mut self) -> io::Result<()> {
-        self.file.write_all(&self.buffer)?;
+        let offset = self.records_bytes() - self.buffer.len() as u64;
+        if self.records_bytes() > self.file_bytes && self.buffer.len() <= OVERWRITING_BYTES_MAX {
+            let room = self.segment_bytes_max.saturating_sub(self.records_bytes());
+            self.buffer.resize(self.buffer.len() + room.min(ZEROS_BYTES as u64) as usize, 0);
+        }
+        self.file.write_all_at(&self.buffer, offset)?;
+        self.file_bytes = self.file_bytes.max(offset + self.buffer.len() as u64);
         self.file.sync_data()?;
         self.mark.advance(self.segment.end)?;
         self.buffer.clear();
@@ -92,7 +123,17 @@ impl Tail {
         if purged.is_empty() { Ok(()) } else { File::open(&self.files.dir)?.sync_all() }
     }
 
+    /// Makes the flushed segment end with its last record.
+    fn cut_zeros(&self) -> io::Result<()> {
+        if self.file_bytes > self.records_bytes() {
+            self.file.set_len(self.records_bytes())?;
+            self.file.sync_all()?;
+        }
+        Ok(())
+    }
+
     pub(super) fn close(self) -> io::Result<()> {
+        self.cut_zeros()?;
         self.mark.sync()
     }
 }

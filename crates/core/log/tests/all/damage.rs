@@ -83,6 +83,16 @@ fn len(file: &Path) -> u64 {
     fs::metadata(file).unwrap().len()
 }
 
+/// The length of a segment without the zeros that follow its records.
+fn used(file: &Path) -> u64 {
+    let name = file.file_name().unwrap().to_str().unwrap();
+    let start: u64 = name.replace(|c: char| !c.is_ascii_digit(), "").parse().unwrap();
+    let durable = fs::read(file.ancestors().nth(2).unwrap().join("durable")).unwrap();
+    let [one, other] =
+        [16, 32].map(|at| u64::from_le_bytes(durable[at..at + 8].try_into().unwrap()));
+    len(file).min(one.max(other) - start)
+}
+
 fn cut(file: &Path, at: u64) {
     File::options().write(true).open(file).unwrap().set_len(at).unwrap();
 }
@@ -123,8 +133,8 @@ async fn refused(dir: &Path, file: &Path) {
 #[tokio::test]
 async fn a_tail_torn_anywhere_after_the_last_flush_is_dropped() {
     let machine = Machine::run(1 << 20).await;
-    let flushed = len(&last(&machine.path("before")));
-    let written = len(&last(&machine.path("after")));
+    let flushed = used(&last(&machine.path("before")));
+    let written = used(&last(&machine.path("after")));
     let mut places = Places(1);
     let mut found = Vec::new();
     for _ in 0..40 {
@@ -140,8 +150,8 @@ async fn a_tail_torn_anywhere_after_the_last_flush_is_dropped() {
 #[tokio::test]
 async fn a_batch_that_reached_the_disk_in_the_wrong_order_is_dropped() {
     let machine = Machine::run(1 << 20).await;
-    let flushed = len(&last(&machine.path("before")));
-    let written = len(&last(&machine.path("after")));
+    let flushed = used(&last(&machine.path("before")));
+    let written = used(&last(&machine.path("after")));
     let mut places = Places(2);
     for _ in 0..40 {
         let dir = machine.copy_unflushed();
@@ -154,11 +164,33 @@ async fn a_batch_that_reached_the_disk_in_the_wrong_order_is_dropped() {
 }
 
 #[tokio::test]
+async fn small_flushes_do_not_make_the_segment_longer() {
+    let machine = Machine::run(1 << 20).await;
+    let [before, after, closed] = ["before", "after", "live"].map(|name| last(&machine.path(name)));
+    assert!(used(&before) < used(&after) && len(&before) == len(&after));
+    assert_eq!(len(&closed), used(&closed));
+}
+
+#[tokio::test]
+async fn acknowledged_records_that_read_as_zeros_are_no_unused_end() {
+    let machine = Machine::run(1 << 20).await;
+    let flushed = used(&last(&machine.path("before")));
+    let mut places = Places(6);
+    for _ in 0..25 {
+        let dir = machine.copy("before");
+        let (file, at) = (last(&dir), places.next(0..flushed - 8));
+        let zeros = vec![0; (flushed - at) as usize];
+        File::options().write(true).open(&file).unwrap().write_all_at(&zeros, at).unwrap();
+        refused(&dir, &file).await;
+    }
+}
+
+#[tokio::test]
 async fn a_partly_created_segment_is_dropped() {
     let machine = Machine::run(1 << 20).await;
     for left in [0, 1, 20] {
         let dir = machine.copy("after");
-        let end = len(&last(&dir));
+        let end = used(&last(&dir));
         let name = dir.join("wal").join(format!(
             "r-00_000_000_000_000_{:03}_{:03}.wal",
             end / 1_000,
@@ -172,7 +204,7 @@ async fn a_partly_created_segment_is_dropped() {
 #[tokio::test]
 async fn truncation_of_acknowledged_bytes_is_detected() {
     let machine = Machine::run(1 << 20).await;
-    let flushed = len(&last(&machine.path("before")));
+    let flushed = used(&last(&machine.path("before")));
     let mut places = Places(3);
     for _ in 0..25 {
         let dir = machine.copy("before");
@@ -191,7 +223,7 @@ async fn a_flipped_bit_in_any_segment_is_found() {
     for round in 0..60 {
         let dir = machine.copy("after");
         let file = segments(&dir)[round % count].clone();
-        flip(&file, places.next(0..len(&file)));
+        flip(&file, places.next(0..used(&file)));
         refused(&dir, &file).await;
     }
 }
@@ -200,7 +232,7 @@ async fn a_flipped_bit_in_any_segment_is_found() {
 #[tokio::test]
 async fn bit_flip_is_detected_without_the_durable_file() {
     let machine = Machine::run(1 << 20).await;
-    let flushed = len(&last(&machine.path("before")));
+    let flushed = used(&last(&machine.path("before")));
     let mut places = Places(5);
     for _ in 0..60 {
         let dir = machine.copy("after");
@@ -259,7 +291,7 @@ async fn a_forged_record_cannot_make_a_torn_tail_look_acknowledged() {
         let dir = machine.copy("live");
         let mark = fs::read(dir.join("durable")).unwrap();
         let log = toy::open(config(&dir), Toy::new()).await.unwrap();
-        let flushed = len(&last(&dir));
+        let flushed = used(&last(&dir));
         let mut value = vec![b' '; 4_000];
         // The reopened log has written a few records of its own before this.
         let end = flushed + 500;

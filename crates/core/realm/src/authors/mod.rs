@@ -124,7 +124,7 @@ impl Author {
                 continue;
             }
             let passed = Arc::new(Notify::new());
-            // A single writer has no further call queued, so the intake need not wake this task.
+            // A single writer has no further call queued, so its envelope need not join the others.
             let is_awaited = !batches.is_empty() || merged_calls.calls.len() > 1;
             let told = is_awaited.then(|| Arc::clone(&passed));
             let mut sending = self.send(&core, &key, merged_calls, told).boxed();

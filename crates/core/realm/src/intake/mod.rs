@@ -1,7 +1,8 @@
 //! The intake: the checks that an envelope passes before it is proposed.
 //!
 //! The intake drains the queued envelopes, batch-verifies their signatures and runs the machine's admission check.
-//! Accepted envelopes go to the proposer as scheduled by [`shares`]. Batches grow naturally under load.
+//! An envelope that this node has signed passes that check before it is queued, so that its author can send the next
+//! at once. Accepted envelopes go to the proposer as scheduled by [`shares`]. Batches grow naturally under load.
 
 mod queue;
 mod shares;
@@ -40,8 +41,8 @@ pub(crate) type Answer = oneshot::Sender<Result<Vec<v1::Outcome>>>;
 /// The signer of an envelope.
 #[derive(Clone)]
 pub(crate) enum Origin {
-    /// This node has just signed it, so the signature needs no check. The intake notifies `passed` when it admits the
-    /// envelope.
+    /// This node has just signed it, so the signature needs no check. The intake notifies `passed` when it has admitted
+    /// and queued the envelope.
     ThisNode {
         passed: Option<Arc<Notify>>,
     },
@@ -59,7 +60,8 @@ impl Origin {
 pub(crate) struct Arrival {
     pub(crate) envelope: v1::Envelope,
     pub(crate) batch: Batch,
-    pub(crate) origin: Origin,
+    /// Whether the signature and the admission are still to be checked.
+    pub(crate) needs_check: bool,
     /// The capsules and key that the batch needs, already available on a quorum.
     pub(crate) prepared: Option<v1::Prepared>,
     pub(crate) answer: Answer,
@@ -94,16 +96,7 @@ impl Entrance {
             None if shares.waiting() == 0 => return None,
             None => shares.room().map(|()| Vec::new()).await,
         };
-        let checked = if is_small(&group) {
-            catch_unwind(AssertUnwindSafe(|| check(core, group))).ok()
-        } else {
-            let core = Arc::clone(core);
-            spawn_blocking(move || check(&core, group)).await.ok()
-        };
-        if checked.is_none() {
-            core.stop.set("the intake panicked, which is a bug; see the node's log".to_owned());
-        }
-        checked
+        core.checking(is_small(&group), move |core| check(core, group)).await
     }
 }
 
@@ -141,20 +134,24 @@ async fn gather(
 }
 
 fn is_small(group: &[Arrival]) -> bool {
-    let signatures = group.iter().filter(|arrival| arrival.origin.needs_check()).count();
-    let bytes: usize = group.iter().map(|arrival| arrival.envelope.body.len()).sum();
-    signatures <= IN_PLACE_SIGNATURES_MAX && bytes <= IN_PLACE_BYTES_MAX
+    let unchecked = group.iter().filter(|arrival| arrival.needs_check);
+    let bytes: usize = unchecked.clone().map(|arrival| arrival.envelope.body.len()).sum();
+    unchecked.count() <= IN_PLACE_SIGNATURES_MAX && bytes <= IN_PLACE_BYTES_MAX
 }
 
 /// Answers the envelopes that need no proposal, and returns those that may be proposed now.
 fn check(core: &Core, group: Vec<Arrival>) -> Vec<Proposal> {
     let mut passed = Vec::with_capacity(group.len());
-    let unchecked = group.iter().filter(|arrival| arrival.origin.needs_check());
+    let unchecked = group.iter().filter(|arrival| arrival.needs_check);
     let unchecked: Vec<_> = unchecked.map(|it| (&it.envelope, it.batch.author)).collect();
     let mut verdicts = verify_all(&unchecked, rand::rng()).into_iter();
     for arrival in group {
-        let verdict = if arrival.origin.needs_check() { verdicts.next() } else { Some(Ok(())) };
-        let verdict = verdict.unwrap_or_else(|| Err(internal("a signature was not checked")));
+        if !arrival.needs_check {
+            passed.push(arrival);
+            continue;
+        }
+        let verdict =
+            verdicts.next().unwrap_or_else(|| Err(internal("a signature was not checked")));
         match verdict.and_then(|()| admit(core, &arrival.batch)) {
             Ok(IntakeDecision::Propose) => passed.push(arrival),
             Ok(IntakeDecision::Decided(outcomes)) => reply(arrival.answer, Ok(outcomes)),
@@ -186,9 +183,6 @@ fn admit(core: &Core, batch: &Batch) -> Result<IntakeDecision> {
 }
 
 fn let_in(core: &Core, Admitted { arrival, place }: Admitted) -> Proposal {
-    if let Origin::ThisNode { passed: Some(passed) } = &arrival.origin {
-        passed.notify_one();
-    }
     core.verified.add(&arrival.envelope);
     let semantics = core.machine.semantics_field(&arrival.batch);
     let signed =
@@ -232,7 +226,7 @@ impl Core {
             )));
         }
         let permits = self.intake.enter(bytes)?;
-        let batch = Batch::decode(&envelope)?;
+        let mut batch = Batch::decode(&envelope)?;
         let mut prepared = None;
         if batch.instructions.iter().any(|one| self.machine.handling(one).is_prepared) {
             // Preparation is slow and asks other nodes, so check the signature and the grants first.
@@ -245,13 +239,43 @@ impl Core {
             // Boxed: few envelopes need preparation, and the future of the others should stay small.
             prepared = prepare(self, &batch).boxed().await?;
         }
+        let needs_check = origin.needs_check();
+        if !needs_check {
+            let checked =
+                self.checking(bytes <= IN_PLACE_BYTES_MAX, |core| (admit(core, &batch), batch));
+            let decision;
+            (decision, batch) = checked.await.ok_or_else(|| self.gone())?;
+            if let IntakeDecision::Decided(outcomes) = decision? {
+                return Ok(outcomes);
+            }
+        }
         let (answer, outcomes) = oneshot::channel();
-        let arrival =
-            Arrival { envelope, batch, origin: origin.clone(), prepared, answer, permits };
+        let arrival = Arrival { envelope, batch, needs_check, prepared, answer, permits };
         let arrivals = self.intake.arrivals.load_full().ok_or_else(|| self.gone())?;
         arrivals.send(arrival).await.map_err(|_| self.gone())?;
         drop(arrivals);
+        if let Origin::ThisNode { passed: Some(passed) } = origin {
+            passed.notify_one();
+        }
         outcomes.await.map_err(|_| self.gone())?
+    }
+
+    /// Runs `check`, on another thread unless it `is_small`. A panic stops the realm.
+    async fn checking<T: Send + 'static>(
+        self: &Arc<Self>,
+        is_small: bool,
+        check: impl FnOnce(&Self) -> T + Send + 'static,
+    ) -> Option<T> {
+        let checked = if is_small {
+            catch_unwind(AssertUnwindSafe(|| check(self))).ok()
+        } else {
+            let core = Arc::clone(self);
+            spawn_blocking(move || check(&core)).await.ok()
+        };
+        if checked.is_none() {
+            self.stop.set("the intake panicked, which is a bug; see the node's log".to_owned());
+        }
+        checked
     }
 
     fn gone(&self) -> Error {

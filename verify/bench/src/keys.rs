@@ -17,27 +17,15 @@ struct Section {
     nodes: &'static str,
     /// Keys under which our results and etcd's are saved for later sections.
     loads: [Load; 2],
-    /// Target for each client count, as a multiple of etcd's rate.
-    targets: [Target; 3],
 }
 
-const THREE: Section = Section {
-    letter: 'u',
-    nodes: "three nodes",
-    loads: [Load::ClusterPuts, Load::ClusterEtcd],
-    targets: [Target::Aim(AtLeast(1.0)), Target::Guard(AtLeast(0.6)), Target::Guard(AtLeast(0.65))],
-};
+/// The aim for each client count, as a multiple of etcd's rate.
+const TIMES_ETCD: Target = Target::Aim(AtLeast(1.0));
 
-const ONE: Section = Section {
-    letter: 'h',
-    nodes: "one node",
-    loads: [Load::Puts, Load::Etcd],
-    targets: [
-        Target::Guard(AtLeast(0.4)),
-        Target::Guard(AtLeast(0.5)),
-        Target::Guard(AtLeast(0.55)),
-    ],
-};
+const THREE: Section =
+    Section { letter: 'u', nodes: "three nodes", loads: [Load::ClusterPuts, Load::ClusterEtcd] };
+
+const ONE: Section = Section { letter: 'h', nodes: "one node", loads: [Load::Puts, Load::Etcd] };
 
 /// (u) Benchmarks signed puts to three nodes.
 pub(crate) fn three(bench: &mut Bench) -> Result<()> {
@@ -63,9 +51,9 @@ pub(crate) fn one(bench: &mut Bench) -> Result<()> {
 }
 
 fn compare(bench: &mut Bench, section: Section, pool: Pool, etcd: Option<Etcd>) -> Result<()> {
-    let Section { letter, nodes, loads, targets } = section;
+    let Section { letter, nodes, loads } = section;
     let window = aims::window(bench);
-    for (clients, target) in bench.clients.into_iter().zip(targets) {
+    for clients in bench.clients {
         let mut ours = Rounds::new("Althing");
         let mut theirs = Rounds::new(etcd.as_ref().map_or("etcd", |etcd| etcd.name.as_str()));
         for _ in aims::rounds(bench) {
@@ -82,7 +70,7 @@ fn compare(bench: &mut Bench, section: Section, pool: Pool, etcd: Option<Etcd>) 
         }
         let lone = ours.middle().filter(|_| clients == 1);
         bench.table.extend(lone.map(|ours| etcd::switches(letter, ours, theirs.middle())));
-        bench.table.compare(Comparison::new(work, ours.rates(), theirs.rates(), target));
+        bench.table.compare(Comparison::new(work, ours.rates(), theirs.rates(), TIMES_ETCD));
     }
     Ok(())
 }

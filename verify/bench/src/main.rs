@@ -9,6 +9,7 @@
 //!
 //! ```text
 //!   programs   z  a durable counter in each language, vs. workerd and Restate
+//!   transfers  P  pipelined transfers between accounts, vs. a stored procedure in PostgreSQL
 //!   apps       A  a web app vs. `wasmtime serve`, and its durable counter vs. workerd
 //!   keys-3     u  signed puts to three nodes, vs. etcd
 //!   keys-1     h  the same to one node
@@ -80,6 +81,7 @@ mod tables;
 mod tiles;
 mod timeline;
 mod tokens;
+mod transfers;
 mod watch;
 mod webdav;
 mod world;
@@ -105,7 +107,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Section letters that `aims` expands to.
-const AIMS: &str = "zAuhpvwxyf";
+const AIMS: &str = "zPAuhpvwxyf";
 
 /// Letters and names of the sections.
 const SECTIONS: &[(char, &str)] = &[
@@ -136,6 +138,7 @@ const SECTIONS: &[(char, &str)] = &[
     ('y', "restore"),
     ('z', "programs"),
     ('A', "apps"),
+    ('P', "transfers"),
     ('R', "tables"),
     ('V', "live"),
     ('T', "tiles"),
@@ -149,7 +152,7 @@ const SECTIONS: &[(char, &str)] = &[
 struct Args {
     #[command(subcommand)]
     task: Option<Task>,
-    /// The sections to run, by name or as letters like `abh`: aims (or its parts programs, apps,
+    /// The sections to run, by name or as letters like `abh`: aims (or its parts programs, transfers, apps,
     /// keys-3, keys-1, tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
     /// contracts, cluster, actors, drivers, watch, capsules, extensions, jobs, placement, backup,
     /// tables, live, tiles, house, timeline, webdav [default: all]
@@ -332,6 +335,7 @@ fn run(args: &Args) -> Result<()> {
     type Section = fn(&mut Bench) -> Result<()>;
     let order: &[(&str, Section)] = &[
         ("z", programs::run),
+        ("P", transfers::run),
         ("A", programs::apps::run),
         ("u", keys::three),
         ("h", keys::one),

@@ -26,14 +26,14 @@ use std::{ops::Range, time::Duration};
 struct Aims {
     program: Program,
     one_client: f64,
-    many_clients: Option<f64>,
+    many_clients: f64,
 }
 
 const AIMS: [Aims; 4] = [
-    Aims { program: Program::Rust, one_client: 1.0, many_clients: None },
-    Aims { program: Program::Actor, one_client: 1.0, many_clients: Some(4.0) },
-    Aims { program: Program::JavaScript, one_client: 0.8, many_clients: Some(3.0) },
-    Aims { program: Program::Python, one_client: 0.6, many_clients: Some(1.0) },
+    Aims { program: Program::Rust, one_client: 2.0, many_clients: 20.0 },
+    Aims { program: Program::Actor, one_client: 1.5, many_clients: 8.0 },
+    Aims { program: Program::JavaScript, one_client: 1.5, many_clients: 5.0 },
+    Aims { program: Program::Python, one_client: 1.5, many_clients: 4.0 },
 ];
 const ROUNDS: usize = 9;
 /// Fraction of its throughput that a single key writer should keep during concurrent program calls.
@@ -103,12 +103,10 @@ fn beside_peers(bench: &mut Bench, ours: &[Deployed], peers: &Peers, clients: us
     let none = Rounds::new("workerd or Restate");
     let faster = peers::faster(their_rounds).unwrap_or(&none);
     for (Deployed { aims, side }, rounds) in ours.iter().zip(our_rounds) {
-        let least = if clients == 1 { Some(aims.one_client) } else { aims.many_clients };
-        if let Some(least) = least {
-            let work = format!("{}, {}", side.name, people(clients));
-            let aim = Target::Aim(Bound::AtLeast(least));
-            bench.table.compare(Comparison::new(work, rounds.rates(), faster.rates(), aim));
-        }
+        let least = if clients == 1 { aims.one_client } else { aims.many_clients };
+        let work = format!("{}, {}", side.name, people(clients));
+        let aim = Target::Aim(Bound::AtLeast(least));
+        bench.table.compare(Comparison::new(work, rounds.rates(), faster.rates(), aim));
     }
     Ok(())
 }

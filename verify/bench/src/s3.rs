@@ -28,7 +28,7 @@ const OBJECTS: u64 = 16;
 const SMALL_GETS: Target = Target::Aim(Bound::AtLeast(2.0));
 const LARGE_GETS: Target = Target::Guard(Bound::AtLeast(1.0));
 /// Target for small puts, as a fraction of our key put rate.
-const SMALL_PUTS: Target = Target::Guard(Bound::AtLeast(0.1));
+const SMALL_PUTS: Target = Target::Aim(Bound::AtLeast(0.5));
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say("v: S3");

@@ -15,16 +15,26 @@ use crate::{
 use althing_client::{Client, Endpoint, Token};
 use althing_operations::Freshness;
 use anyhow::{Context, Result};
-use http::{Api, Putter};
+use http::{Api, Keys, Putter};
 use serde_json::{Value, json};
 use std::time::Instant;
 
 const PUT: &str = "action:kv.put.v1";
-/// For each client count, the guards as multiples of etcd's rate: with a shared token, and with a token each.
-const HTTP_GUARDS: [[Option<f64>; 2]; 3] =
-    [[None, None], [Some(1.5), Some(1.15)], [Some(1.75), Some(1.05)]];
-const GRPC_GUARDS: [[Option<f64>; 2]; 3] =
-    [[Some(0.4), None], [Some(0.7), None], [Some(0.7), None]];
+/// For each client count, the targets as multiples of etcd's rate: with a shared token, and with a token each.
+const HTTP_TARGETS: [[Option<Target>; 2]; 3] =
+    [[aim(2.0), None], [aim(4.0), guard(1.15)], [aim(4.0), guard(1.05)]];
+const GRPC_TARGETS: [[Option<Target>; 2]; 3] =
+    [[guard(0.4), None], [guard(0.7), None], [guard(0.7), None]];
+/// The rate of writers who share one key, as a fraction of the rate with a key each.
+const ONE_KEY: Target = Target::Aim(Bound::AtLeast(0.8));
+
+const fn aim(least: f64) -> Option<Target> {
+    Some(Target::Aim(Bound::AtLeast(least)))
+}
+
+const fn guard(least: f64) -> Option<Target> {
+    Some(Target::Guard(Bound::AtLeast(least)))
+}
 
 #[derive(Clone, Copy)]
 pub(crate) enum Protocol {
@@ -39,11 +49,12 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
         (0..bench.clients[2]).map(|at| node.token_of_role(&format!("client-{at}"), "writer"));
     let tokens = tokens.collect::<Result<_>>()?;
     let servers = Servers { node, tokens, etcd: Etcd::start::<1>(bench, "gateway")? };
-    for (protocol, guards) in [(Protocol::Http, HTTP_GUARDS), (Protocol::Grpc, GRPC_GUARDS)] {
-        for (clients, guards) in bench.clients.into_iter().zip(guards) {
-            servers.compare(bench, protocol, clients, guards)?;
+    for (protocol, targets) in [(Protocol::Http, HTTP_TARGETS), (Protocol::Grpc, GRPC_TARGETS)] {
+        for (clients, targets) in bench.clients.into_iter().zip(targets) {
+            servers.compare(bench, protocol, clients, targets)?;
         }
     }
+    servers.one_key(bench)?;
     servers.node.process.stop()
 }
 
@@ -61,12 +72,12 @@ impl Servers {
         bench: &mut Bench,
         protocol: Protocol,
         clients: usize,
-        [one, each]: [Option<f64>; 2],
+        [one, each]: [Option<Target>; 2],
     ) -> Result<()> {
         let mut ways = vec![(1, one, Rounds::new("one token"))];
         ways.extend((clients > 1).then(|| (clients, each, Rounds::new("a token each"))));
-        // Measure variants without a regression guard only if the `puts` section runs too.
-        ways.retain(|(_, guard, _)| guard.is_some() || bench.runs('b'));
+        // Measure variants without a target only if the `puts` section runs too.
+        ways.retain(|(_, target, _)| target.is_some() || bench.runs('b'));
         if ways.is_empty() {
             return Ok(());
         }
@@ -87,16 +98,41 @@ impl Servers {
             Protocol::Grpc => format!("puts over gRPC, {}", people(clients)),
         };
         bench.table.extend(theirs.row('p', &work));
-        for (_, guard, ours) in ways {
+        for (_, target, ours) in ways {
             bench.table.extend(ours.row('p', &work));
             let lone = ours.middle().filter(|_| clients == 1);
             bench.table.extend(lone.map(|ours| etcd::switches('p', ours, theirs.middle())));
-            if let Some(least) = guard {
+            if let Some(target) = target {
                 let work = format!("one node, {work}, {}", ours.name);
-                let guard = Target::Guard(Bound::AtLeast(least));
-                bench.table.compare(Comparison::new(work, ours.rates(), theirs.rates(), guard));
+                bench.table.compare(Comparison::new(work, ours.rates(), theirs.rates(), target));
             }
         }
+        Ok(())
+    }
+
+    /// Compares writers of one key with writers of their own keys.
+    fn one_key(&self, bench: &mut Bench) -> Result<()> {
+        let (clients, window) = (bench.clients[1], aims::window(bench));
+        let (url, ids) = (&self.node.endpoint().url, [self.node.process.id()]);
+        let connect = async |at, keys| {
+            Putter::connect(at, url, Api::Althing { token: self.tokens[0].clone() })
+                .await
+                .map(|putter| putter.writing(keys))
+        };
+        let mut sides = [(Keys::Shared, "one key"), (Keys::Own, "their own keys")]
+            .map(|(keys, name)| (keys, Rounds::new(name)));
+        for _ in aims::rounds(bench) {
+            for (keys, rounds) in &mut sides {
+                rounds.push(bench.runtime.block_on(async {
+                    let putters = load::connect((0..clients).map(|at| connect(at, *keys))).await?;
+                    load::run(putters, window, &ids).await
+                })?);
+            }
+        }
+        let work = format!("one node, {clients} writers of one key");
+        bench.table.extend(sides[0].1.row('p', &work));
+        let [shared, own] = sides.map(|(_, rounds)| rounds.rates());
+        bench.table.compare(Comparison::new(work, shared, own, ONE_KEY));
         Ok(())
     }
 }

@@ -24,7 +24,7 @@ use six::Six;
 /// Erasure schemes to test, each with the number of node failures that it tolerates.
 const SHARDS: [(&str, usize); 2] = [("2+1", 1), ("4+2", 2)];
 const COPIES: &str = "3 copies";
-const TIMES_SEAWEED: Target = Target::Guard(Bound::AtLeast(0.5));
+const TIMES_SEAWEED: Target = Target::Aim(Bound::AtLeast(1.2));
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say(format_args!("w: {COPIES}"));

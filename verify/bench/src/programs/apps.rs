@@ -43,7 +43,7 @@ struct Work {
 const GREET: Work =
     Work { name: "an app's fresh instance", peer: WASMTIME, one_client: 1.0, many_clients: 1.0 };
 const COUNT: Work =
-    Work { name: "an app's durable counter", peer: WORKERD, one_client: 0.8, many_clients: 3.0 };
+    Work { name: "an app's durable counter", peer: WORKERD, one_client: 1.0, many_clients: 3.0 };
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say("A: apps");

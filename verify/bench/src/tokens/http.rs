@@ -50,10 +50,19 @@ impl Api {
     }
 }
 
+/// Which keys a client writes.
+#[derive(Clone, Copy)]
+pub(crate) enum Keys {
+    Own,
+    /// The same key as all others.
+    Shared,
+}
+
 /// A client that sends puts over one connection.
 pub(crate) struct Putter {
     at: usize,
     api: Api,
+    keys: Keys,
     head: String,
     connection: Connection,
     number: u64,
@@ -65,7 +74,12 @@ impl Putter {
         let host = url.trim_start_matches("http://");
         let head = api.head(host);
         let connection = Connection::open(host).await?;
-        Ok(Self { at, api, head, connection, number: 0, revision: Revision::default() })
+        let revision = Revision::default();
+        Ok(Self { at, api, keys: Keys::Own, head, connection, number: 0, revision })
+    }
+
+    pub(crate) fn writing(self, keys: Keys) -> Self {
+        Self { keys, ..self }
     }
 }
 
@@ -73,7 +87,10 @@ impl load::Client for Putter {
     async fn next(&mut self) -> Result<Done> {
         let (key, value) = pair(self.at, self.number);
         self.number += 1;
-        let body = self.api.body(&key, &value);
+        let body = match self.keys {
+            Keys::Own => self.api.body(&key, &value),
+            Keys::Shared => self.api.body("/shared", &value),
+        };
         let head = format!("{}{}\r\n\r\n", self.head, body.len());
         let begun = Instant::now();
         let answer = self.connection.ask(&head, body.as_bytes()).await?;

@@ -63,9 +63,15 @@ impl Admission {
     /// the forger's own limit.
     pub(crate) fn rate(&self, caller: &Caller, author: &PublicKey, cost: usize) -> Result<()> {
         let cost = u32::try_from(cost).unwrap_or(u32::MAX);
-        let mut pair = blake3::Hasher::new_derive_key("althing rate of an author at a door v1");
-        pair.update(author.as_bytes()).update(caller.key.as_bytes());
-        self.rate.check(&PublicKey(*pair.finalize().as_bytes()), cost).map_err(|refused| Error {
+        let pair = if *author == caller.key {
+            *author
+        } else {
+            let mut both = blake3::Hasher::new_derive_key("althing rate of an author at a door v1");
+            PublicKey(
+                *both.update(author.as_bytes()).update(caller.key.as_bytes()).finalize().as_bytes(),
+            )
+        };
+        self.rate.check(&pair, cost).map_err(|refused| Error {
             message: format!(
                 "rate of author {author} with token {}: used up; send less, or raise \
                  limits.rate_per_second of the node",

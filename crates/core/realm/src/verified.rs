@@ -37,6 +37,10 @@ impl Verified {
 
     /// Records an envelope that the intake checked.
     pub(crate) fn add(&self, envelope: &v1::Envelope) {
+        // A sole voter never looks one up.
+        if self.needs_no_check(u64::MAX) {
+            return;
+        }
         let name = name(envelope);
         let [newer, older] = &mut *self.at_intake.lock();
         if newer.len() >= AT_INTAKE_MAX / 2 {

@@ -111,7 +111,16 @@ pub(super) async fn one(
 ) -> Reply<Response> {
     let body = bodies::read(&host, body).await?;
     let _share = host.memory_for(&operation, &body).await?;
-    let input = if body.is_empty() { Map::new().into() } else { json_value("body", &body)? };
+    let input = match body.is_empty() {
+        true => Map::new().into(),
+        false => json_value("body", &body)?,
+    };
+    if !input.is_object() {
+        return Err(Error::invalid(format!(
+            "body: expected a map of fields; for a list of inputs, use /v1/calls/{operation}"
+        ))
+        .into());
+    }
     drop(body);
     answer(&operation, &host.call_with(keys, caller, &operation, input, read).await?)
 }

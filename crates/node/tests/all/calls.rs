@@ -21,7 +21,7 @@ fn revisions(reply: &Reply) -> Vec<u64> {
 async fn each_call_has_its_own_result_and_its_own_grant_check() {
     let test = TestNode::start().await;
     let token = json!({"name": "guest", "role": "writer", "prefix": "/open"});
-    let token = test.output("action:token.create.v1", token).await["token"].clone();
+    let token = test.output("action:token.issue.v1", token).await["token"].clone();
     let send = async |path, inputs: Value| {
         let request = HttpRequest::new(test.node.address(), "POST", path).body(inputs.to_string());
         request

@@ -2,8 +2,8 @@
 //!
 //! Bytes are written, flushed and acknowledged in non-overlapping batches. So an unreadable record at offset `at` was
 //! acknowledged if a durable offset, from the `durable` file or a later record, exceeds `at`. Otherwise it belongs to
-//! the batch that was being flushed, and the log is truncated at `at`. The zeros that `tail.rs` writes ahead are no
-//! record, so the same rule removes them.
+//! the batch that was being flushed, and the log is truncated at `at`. If only zeros follow, they are the unused end that
+//! `tail.rs` has written, and stay.
 
 use super::Id;
 use super::codec::{APPEND, Change, Changes};
@@ -50,16 +50,16 @@ pub(crate) fn repair_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result
                 "an acknowledged record is damaged"
             });
         }
-        if whole.end == bytes.len() && whole.end > 0 {
+        let torn =
+            bytes[whole.end..].iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+        if torn == 0 && whole.end > 0 {
             return Ok(Ok(()));
         }
         if durable_beyond(&bytes, whole.end, start, salt) {
             return damage("an acknowledged record is damaged");
         }
-        if let Some(last) = bytes[whole.end..].iter().rposition(|byte| *byte != 0) {
-            tracing::warn!(file = %file.display(), at = whole.end, dropped = last + 1,
-                "dropping a tail that was never acknowledged");
-        }
+        tracing::warn!(file = %file.display(), at = whole.end, dropped = torn,
+            "dropping a tail that was never acknowledged");
         if whole.end > 0 {
             let file = File::options().write(true).open(&file)?;
             file.set_len(whole.end as u64)?;

@@ -1,7 +1,7 @@
 //! Appends to the newest segment. `guard.rs` relies on the order of writes and flushes here.
 //!
-//! A flush that makes a file longer must also commit the file system's journal. So small batches overwrite zeros that
-//! an earlier flush has written. Reserving the space with `fallocate` would not do, since its first use is journalled
+//! A flush that makes a file longer must also write its metadata. So small batches overwrite zeros that an earlier
+//! flush has written. Reserving the space with `fallocate` would not do, since its first use changes the metadata
 //! too. A closed segment has no zeros at its end.
 
 use super::codec::Change;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 const BUFFER_KEPT_BYTES_MAX: usize = 256 << 10;
 /// How many zeros are written at once.
 const ZEROS_BYTES: usize = 128 << 10;
-/// Larger batches are appended, because writing their place twice would cost more than the journal.
+/// Larger batches are appended, because writing their place twice would cost more than the metadata.
 const OVERWRITING_BYTES_MAX: usize = 16 << 10;
 
 /// The newest segment. After an error, it must not be used again.
@@ -56,8 +56,8 @@ impl Tail {
             mark,
             salt,
             segment_bytes_max,
+            file_bytes: file.metadata()?.len(),
             file,
-            file_bytes: segment.end - segment.start,
             segment,
             buffer: Vec::new(),
             unwritten: Vec::new(),

@@ -23,7 +23,7 @@ const THREADS_MAX: usize = 4;
 /// Read buffer size, small enough that the data is still in the CPU cache when verified.
 const WINDOW_BYTES: u64 = 256 << 10;
 
-const GAP: &str = "the segment before it is missing or has the wrong length: the log has a gap";
+const GAP: &str = "the segment before it is missing or lacks its end: the log has a gap";
 
 /// Verifies the segments and builds the index, skipping those that `saved` covers.
 pub(super) fn scan(wal: &Path, saved: Option<&SavedIndex>) -> io::Result<Result<Index, Damage>> {
@@ -121,7 +121,8 @@ fn scan_segment(
             checked = end;
         }
         if to == length {
-            let is_whole = checked == length && length > 0;
+            // Zeros are the unused end of the newest segment. In an older one, they leave a gap before the next.
+            let is_whole = checked > 0 && window[changes.end..].iter().all(|byte| *byte == 0);
             return Ok(if is_whole { Ok(()) } else { Err("a record is damaged") });
         }
         // The record may be larger than the window.

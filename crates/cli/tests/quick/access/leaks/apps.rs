@@ -9,6 +9,8 @@ use std::{fs, net::SocketAddr};
 
 /// Where the realm keeps the data of apps.
 const DATA: &str = "/.althing/nodes/app-data";
+/// Has a folder for the uploads of each app.
+const UPLOADS: &str = "/uploads";
 
 struct App {
     name: &'static str,
@@ -42,7 +44,7 @@ impl Run {
         fs::write(self.home.user.path("notes.wasm"), package).unwrap();
         for App { name, visitors } in APPS {
             let manifest = format!(
-                "name = '{name}'\ncontract = {{}}\nhttp = {{ visitors = ['{visitors}'], uploads = '/uploads/{name}' }}"
+                "name = '{name}'\ncontract = {{}}\nhttp = {{ visitors = ['{visitors}'], uploads = '{UPLOADS}/{name}' }}"
             );
             self.home.user.write("notes.toml", &manifest);
             self.home.does("extension install notes.wasm --grant all --yes");
@@ -76,14 +78,17 @@ impl Run {
         }
     }
 
-    /// To the model, the data is a private folder without holders. So this must follow the steps that open folders.
+    /// To the model, the data and the uploads are private folders without holders. So this must follow the steps that
+    /// open folders.
     pub(super) fn plant_in_apps(&mut self) {
-        self.rules.private.insert(DATA);
+        self.rules.private.extend([DATA, UPLOADS]);
         for app in APPS {
             let text = marker(self.mark(&app.data()));
             let opened = self.home.call("action:app.open.v1", json!({"name": app.name}));
             let owner = WebClient::of(self.node()).sign_in(opened["url"].as_str().unwrap());
             assert_eq!(owner.send("PUT /", &text).ok(), text);
+            let upload = owner.send("POST /.althing/files/note.txt", marker(self.planted.len()));
+            self.mark(upload.json()["path"].as_str().unwrap());
         }
     }
 

@@ -63,7 +63,7 @@ pub use self::http::{
     App, HttpBody, Sender,
     files::StaticFiles,
     link::provides_import,
-    settings::Http,
+    settings::{Http, uploads_folder},
     visitors::{follower_mark, visit_copies},
 };
 pub use althing_protocol::grant::visit_grant;

@@ -12,7 +12,7 @@ use crate::{
     fence::{self, NODE},
     letter::Interests,
     limits::PERMITS_MAX,
-    topic,
+    topic, uploads_folder,
 };
 use althing_capsules::path::{self, SCRATCH};
 use althing_operations::{Operation, Registry, Requirement, Scope, text::steers};
@@ -270,9 +270,9 @@ pub(crate) fn resolve(
             permits: [Permit::for_jobs()].into(),
         });
     }
-    if let Some(folder) = manifest.http.as_ref().and_then(|http| http.uploads.as_ref()) {
-        let permits = BTreeSet::from(["get", "put"].map(|method| Permit::new(SYS, method, folder)));
-        permits.iter().try_for_each(Permit::check)?;
+    if manifest.http.as_ref().is_some_and(|http| http.uploads) {
+        let folder = uploads_folder(&manifest.name);
+        let permits = ["get", "put"].map(|method| Permit::new(SYS, method, &folder)).into();
         all.push(GrantRequest {
             reason: "To keep and show what its visitors upload.".into(),
             permits,

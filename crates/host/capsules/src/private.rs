@@ -51,7 +51,7 @@ impl Capsules {
         self.realm.view(Freshness::Linearizable).await.map(|_| true)
     }
 
-    /// Makes `folder` private, unless it is so already. Grants for the folder itself still apply. Returns false, and
+    /// Makes `folder` a private folder, unless it is one already. Grants for the folder itself still apply. Returns false, and
     /// changes nothing, if that would hide files.
     pub async fn reserve_if_empty(
         self: &Arc<Self>,
@@ -60,7 +60,8 @@ impl Capsules {
     ) -> Result<bool> {
         let path = folder.to_owned();
         let look = self.inspect(Freshness::Linearizable, move |capsules, view| {
-            Ok((capsules.realm.privacy()?.is_private(path.as_bytes()), is_empty(view, &path)?))
+            let (grants, reservation) = (capsules.realm.grant_list(view)?, reservation(&path));
+            Ok((grants.iter().any(|(_, grant)| *grant == reservation), is_empty(view, &path)?))
         });
         let (is_private, is_empty) = look.await?;
         if !is_private && is_empty {

@@ -6,6 +6,7 @@ use althing_apps::api::{HOOK_LIST, HookListInput};
 use althing_extensions::{
     Extension, State, VersionShown,
     api::{EXTENSION_DISCARD, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput, RollbackInput},
+    uploads_folder,
 };
 use althing_operations::Op;
 
@@ -105,7 +106,9 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     let mut parts =
         format!("{} and {}", counted(versions as u64, "version"), counted(grants as u64, "grant"));
     let has_contract = active.as_ref().is_some_and(|version| version.has_contract);
-    if active.is_some_and(|version| version.http.is_some()) {
+    let http = active.and_then(|version| version.http);
+    let has_uploads = http.as_ref().is_some_and(|http| http.uploads);
+    if http.is_some() {
         parts += &ending_access(&remote, name, &visitors).await?;
     }
     let document =
@@ -131,6 +134,12 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     if has_contract {
         context.out.note(&format!(
             "its contract stays disabled, with its data; to delete that too, run: althing program remove {name}"
+        ));
+    }
+    if has_uploads {
+        let folder = uploads_folder(name);
+        context.out.note(&format!(
+            "its uploads stay in {folder}; to see or delete them, first run: althing private add {folder} local"
         ));
     }
     context.out.show(&document, || format!("{name}: deleted, with {parts}"))

@@ -15,8 +15,9 @@ use std::fs;
 const MANIFEST: &str = "name = 'board'
 version = '1'
 contract.fuel_max = 300_000_000
-http = { visitors = ['role:household'], files = 'screen', uploads = '/board' }
+http = { visitors = ['role:household'], files = 'screen', uploads = true }
 ";
+const UPLOADS: &str = "/apps/board/uploads";
 const SPARE_GRANT: &str = "[[grants]]
 operations = ['query:kv.get.v1']
 path = '/spare'
@@ -51,6 +52,10 @@ impl Board {
         ] {
             house.user.write(&format!("board/{file}"), text);
         }
+        // The folder for uploads becomes private, which must not hide anybody's files.
+        house.put(&format!("{UPLOADS}/shared"), "shared");
+        house.ends("deploy board --grant all --yes", 5, "which has shared files");
+        house.says(&format!("file mv {UPLOADS}/shared /shared"));
         house.says("deploy board --grant all --yes");
         Self { house }
     }
@@ -134,7 +139,6 @@ fn a_screen_uses_its_contract_and_files_through_all_versions() {
     screens::a_tab_that_does_not_read_is_dropped(&ada);
     screens::a_revoked_visitor_gets_no_further_answer(&board, &ada);
     screens::files_stream_in_and_out(&board, &ada);
-    versions::a_shared_folder_is_refused_for_uploads(&board, &ada);
     versions::a_renamed_argument_fails_the_build(&board);
     versions::a_failed_deployment_leaves_every_part(&board, &ada);
     versions::an_upgrade_changes_every_part_and_drops_grants(&board, &ada);

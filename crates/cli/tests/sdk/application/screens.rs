@@ -1,6 +1,6 @@
 //! Calls, live queries and files, as a screen uses them.
 
-use super::{Board, Screen, Tab};
+use super::{Board, Screen, Tab, UPLOADS};
 use althing_harness::until;
 use serde_json::{Value, json};
 
@@ -93,11 +93,11 @@ pub(super) fn files_stream_in_and_out(board: &Board, ada: &Screen) {
         assert_ne!(board.house.run(&format!("{line} --token-file ada")).code, 0, "{line}");
     }
     board.house.says("token new keeper --role household --out keeper");
-    board.house.says("private add /board keeper");
+    board.house.says(&format!("private add {UPLOADS} keeper"));
     assert!(board.house.bytes(&format!("file get {path} - --token-file keeper")) == photo);
 
     let encoded = path.replace('ü', "%C3%BC");
-    let address = encoded.replace("/board/", "/.althing/files/");
+    let address = encoded.replace(UPLOADS, "/.althing/files");
     let download = format!("/download?path={encoded}");
     for target in [&address, &download] {
         assert!(ada.0.get(target).has_status(200).body == photo);

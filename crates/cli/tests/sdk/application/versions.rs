@@ -1,6 +1,6 @@
 //! An application changes whole, or not at all.
 
-use super::{Board, MANIFEST, SCREEN, SPARE_GRANT, Screen};
+use super::{Board, MANIFEST, SCREEN, Screen};
 
 const DEPLOY: &str = "deploy board --grant all --yes";
 
@@ -32,15 +32,6 @@ pub(super) fn a_renamed_argument_fails_the_build(board: &Board) {
     let renamed = include_str!("contract.js").replace("{ text }", "{ words: text }");
     board.house.user.write("board/contract/app.js", &renamed);
     board.house.ends(DEPLOY, 2, "screen.js");
-}
-
-pub(super) fn a_shared_folder_is_refused_for_uploads(board: &Board, screen: &Screen) {
-    board.house.put("/photos/beach", "sand");
-    board.house.user.write("board/althing.toml", &MANIFEST.replace("/board", "/photos"));
-    board.house.ends(DEPLOY, 5, "/photos has files that others may read");
-    assert_eq!(board.house.bytes("file get /photos/beach - --token-file ada"), b"sand");
-    board.house.user.write("board/althing.toml", &format!("{MANIFEST}{SPARE_GRANT}"));
-    board.assert_version(screen, 1);
 }
 
 pub(super) fn a_failed_deployment_leaves_every_part(board: &Board, screen: &Screen) {

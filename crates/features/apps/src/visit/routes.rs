@@ -2,7 +2,7 @@
 
 use super::Visit;
 use crate::{ContractRoute, relay::ask_app};
-use althing_extensions::{App, Sender};
+use althing_extensions::{App, Sender, uploads_folder};
 use althing_protocol::{Error, Result, SecretKey};
 use axum::extract::Request;
 use axum::http::{Method, header, request::Parts};
@@ -50,13 +50,8 @@ impl Visit {
             let kind = [(header::CONTENT_TYPE, "text/javascript; charset=utf-8")];
             return Ok((kind, include_str!("contract.js")).into_response());
         }
-        if let Some(folder) =
-            app.http.uploads.as_ref().filter(|_| head.uri.path().starts_with(FILES))
-        {
-            return self
-                .serve_upload(app, folder, &sender, Request::from_parts(head, body))
-                .boxed()
-                .await;
+        if app.http.uploads && head.uri.path().starts_with(FILES) {
+            return self.serve_upload(app, &sender, Request::from_parts(head, body)).boxed().await;
         }
         let asked = head.clone();
         let request = Request::from_parts(head, body);
@@ -68,13 +63,8 @@ impl Visit {
     }
 
     /// Stores a new upload, or sends one.
-    async fn serve_upload(
-        &self,
-        app: &App,
-        folder: &str,
-        sender: &Sender,
-        request: Request,
-    ) -> Result<Response> {
+    async fn serve_upload(&self, app: &App, sender: &Sender, request: Request) -> Result<Response> {
+        let folder = uploads_folder(&app.name);
         let rest = decoded(&request.uri().path()[FILES.len()..])?;
         let is_name = |name: &str| !matches!(name, "" | "." | "..") && !name.contains('/');
         let is_id =

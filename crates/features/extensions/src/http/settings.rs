@@ -26,9 +26,14 @@ pub struct Http {
     /// The project's folder of static files, like `public`. Building packs them into the component.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files: Option<String>,
-    /// The realm's folder for the files that visitors upload, like `/apps/shop/photos`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub uploads: Option<String>,
+    /// Whether visitors may upload files. These go to the private folder `/apps/NAME/uploads`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub uploads: bool,
+}
+
+/// The folder for what the visitors of `app` upload. A manifest cannot choose it, so it is never somebody else's.
+pub fn uploads_folder(app: &str) -> String {
+    format!("/apps/{app}/uploads")
 }
 
 impl Http {
@@ -44,7 +49,6 @@ impl Http {
         self.title.as_deref().map_or(Ok(()), check_title)?;
         check_list("visitors", &self.visitors, VISITORS_MAX, visitor_fault)?;
         check_list("hooks", &self.hooks, HOOKS_MAX, hook_fault)?;
-        self.uploads.as_deref().map_or(Ok(()), check_uploads)?;
         self.files.as_deref().map_or(Ok(()), check_folder)
     }
 
@@ -64,14 +68,10 @@ impl Http {
                 "It takes webhooks at {hooks}, from anyone who has a secret that you create."
             ));
         }
-        if let Some(folder) = self
-            .uploads
-            .as_ref()
-            .filter(|_| self.uploads != old.and_then(|old| old.uploads.clone()))
-        {
-            news.push(format!(
-                "Its visitors may upload files of any size into {folder}, which becomes a private folder."
-            ));
+        if self.uploads && !old.is_some_and(|old| old.uploads) {
+            news.push(
+                "Its visitors may upload files of any size, into a private folder.".to_owned(),
+            );
         }
         news
     }
@@ -149,16 +149,6 @@ fn hook_fault(path: &str) -> Option<&'static str> {
     }
 }
 
-fn check_uploads(folder: &str) -> Result<()> {
-    let is_plain = |part: &str| !matches!(part, "" | "." | "..") && !part.contains('*');
-    if folder.strip_prefix('/').is_some_and(|rest| rest.split('/').all(is_plain)) {
-        return Ok(());
-    }
-    Err(Error::invalid(format!(
-        "http.uploads: {folder:?} is not a folder of the realm; use one like \"/apps/shop/photos\""
-    )))
-}
-
 /// Refuses the project's own folder too, since visitors could then download its source and settings.
 fn check_folder(folder: &str) -> Result<()> {
     let is_inside = !folder.starts_with('/')
@@ -193,7 +183,6 @@ mod tests {
                 "hooks",
                 json!([[""], ["ring"], ["//"], ["/a/../b"], ["/a?b"], ["/*"], ["/%2e"], many]),
             ),
-            ("uploads", json!(["", "/", "photos", "/photos/", "/a/../b", "/a/*"])),
             ("files", json!(["", ".", "./", "/srv", "a/../..", "C:\\a"])),
         ] {
             for value in values.as_array().unwrap() {

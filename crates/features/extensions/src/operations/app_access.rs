@@ -7,8 +7,9 @@ use crate::{
         visitors::{Rights, VisitorChange},
     },
     record::{APPS, Record},
+    uploads_folder,
 };
-use althing_operations::{Freshness, text::shell_word};
+use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, Result, sys, v1};
 use futures::FutureExt;
 
@@ -52,19 +53,20 @@ impl Edit {
         self.reserve(layout::reservation()).await
     }
 
-    /// Closes a folder when it becomes the one for uploads, or all who may read its parent would see them. It stays
-    /// closed when the app is removed, like its data.
+    /// Closes the folder for uploads when the app begins to take them, or all who may read its parent would see them.
+    /// It stays closed when the app is removed, like its data.
     pub(super) async fn reserve_uploads(&self, new: &Record) -> Result<()> {
-        let [old, new] = [&self.old, new].map(|record| record.http()?.uploads.as_ref());
-        let Some(folder) = new.filter(|_| new != old) else { return Ok(()) };
-        if self.extensions.capsules.reserve_if_empty(&self.context, folder).await? {
+        let [took, takes] = [&self.old, new].map(|it| it.http().is_some_and(|http| http.uploads));
+        let (name, folder) = (&self.name, uploads_folder(&self.name));
+        if took
+            || !takes
+            || self.extensions.capsules.reserve_if_empty(&self.context, &folder).await?
+        {
             return Ok(());
         }
         Err(Error::conflict(format!(
-            "app {}: is unchanged, because its folder for uploads must be private, and {folder} has files that others \
-             may read; set http.uploads to an empty folder, or first run: althing private add {} HOLDER",
-            self.name,
-            shell_word(folder)
+            "app {name}: is unchanged, because its uploads need the private folder {folder}, which has shared files; \
+             move those elsewhere, and install it again"
         )))
     }
 

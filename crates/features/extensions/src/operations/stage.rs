@@ -80,8 +80,7 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
     let received = capsules.uploaded(&context, FOLDER, &upload).await?;
     manifest.check()?;
     // The previous release could not read the record.
-    if manifest.contract.is_some() || manifest.http.as_ref().is_some_and(|it| it.uploads.is_some())
-    {
+    if manifest.contract.is_some() || manifest.http.as_ref().is_some_and(|it| it.uploads) {
         extensions.realm().check_upgraded("an app with a contract or with uploads")?;
     }
     check_visitors(&extensions, &manifest).await?;

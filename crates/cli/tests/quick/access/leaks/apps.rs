@@ -10,7 +10,7 @@ use std::{fs, net::SocketAddr};
 /// Where the realm keeps the data of apps.
 const DATA: &str = "/.althing/nodes/app-data";
 /// Has a folder for the uploads of each app.
-const UPLOADS: &str = "/uploads";
+const UPLOADS: &str = "/apps";
 
 struct App {
     name: &'static str,
@@ -44,7 +44,7 @@ impl Run {
         fs::write(self.home.user.path("notes.wasm"), package).unwrap();
         for App { name, visitors } in APPS {
             let manifest = format!(
-                "name = '{name}'\ncontract = {{}}\nhttp = {{ visitors = ['{visitors}'], uploads = '{UPLOADS}/{name}' }}"
+                "name = '{name}'\ncontract = {{}}\nhttp = {{ visitors = ['{visitors}'], uploads = true }}"
             );
             self.home.user.write("notes.toml", &manifest);
             self.home.does("extension install notes.wasm --grant all --yes");

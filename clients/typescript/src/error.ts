@@ -2,7 +2,7 @@ import type { components } from "./document.js";
 
 /** A request failed: `kind` and `code` are for programs, the message for people. */
 export class AlthingError extends Error {
-  override readonly name = "AlthingError";
+  override readonly name: string = "AlthingError";
   readonly kind: components["schemas"]["Error"]["kind"];
   /** The node's `cause`, like `disk-full`, if it names one. JavaScript keeps `cause` for the underlying exception. */
   readonly code: string | undefined;
@@ -22,6 +22,8 @@ export class AlthingError extends Error {
 
 /** Some calls of `callAll` failed, and the others have taken effect. The details are the first failure's. */
 export class CallsFailed extends AlthingError {
+  override readonly name = "CallsFailed";
+
   /** `results` has, for each input, its output or its `AlthingError`. */
   constructor(
     readonly results: unknown[],

@@ -28,8 +28,11 @@ use tokio::{
 /// rejections never push the rest out of the window.
 const IN_FLIGHT_MAX: usize = (limits::SESSION_WINDOW / 2) as usize;
 
-/// Maximum admitted envelopes in flight per key. With only one, the CPUs would idle during its flush.
-const ADMITTED_MAX: usize = 2;
+/// With this many envelopes of a key in flight, new calls wait and share the next. With only one, the CPUs would idle
+/// during its flush.
+const ADMITTED_USUAL: usize = 2;
+/// Maximum envelopes in flight per key. On a follower, each takes one of the streams to the leader.
+const ADMITTED_MAX: usize = 64;
 
 /// Per-key submission state, created on first use.
 #[derive(Default)]
@@ -105,16 +108,17 @@ impl Author {
     /// Sends merged batches in order. Calls whose entry was full are retried at the end.
     ///
     /// The next batch is sent only when the intake can no longer refuse this one, so retried calls keep their order.
-    /// The local intake signals that early, a remote one only with its response.
+    /// The local intake signals that early, a remote one only with its response. A batch of one call is never retried,
+    /// so a follower does not wait for it.
     async fn serve(self: Arc<Self>, core: Arc<Core>, key: SecretKey) {
         let mut admitted = FuturesUnordered::<BoxFuture<'_, Vec<MergedCalls>>>::new();
         let mut batches = VecDeque::new();
         loop {
-            if batches.is_empty() && admitted.len() < ADMITTED_MAX {
+            if batches.is_empty() && admitted.len() < ADMITTED_USUAL {
                 let calls = self.take_waiting(admitted.is_empty());
                 batches = merged_calls::pack(&core, &key.public(), calls);
             }
-            let Some(merged_calls) = batches.pop_front() else {
+            let Some(merged_calls) = batches.pop_front_if(|_| admitted.len() < ADMITTED_MAX) else {
                 let Some(again) = admitted.next().await else { return };
                 batches.extend(again);
                 continue;

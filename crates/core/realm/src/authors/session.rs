@@ -40,6 +40,12 @@ impl Signer {
         merged_calls: &MergedCalls,
         passed: Option<Arc<Notify>>,
     ) -> Result<Vec<v1::Outcome>> {
+        // Another leader answers only after the flush. The refusal of a lone call is final, so no later call needs it.
+        if let Some(passed) = passed.as_ref().filter(|_| merged_calls.calls.len() == 1)
+            && !core.cluster.standing()?.leads
+        {
+            passed.notify_one();
+        }
         let origin = Origin::ThisNode { passed };
         for _ in 0..REOPEN_MAX {
             let instructions = merged_calls.instructions();

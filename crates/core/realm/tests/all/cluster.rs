@@ -3,6 +3,8 @@
 use crate::nodes::{found, join, options, run, three, until, value};
 use althing_protocol::{sys, v1};
 use althing_realm::{Freshness, Realm};
+use futures::future::join_all;
+use std::collections::BTreeSet;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn any_node_accepts_any_request() {
@@ -15,6 +17,25 @@ async fn any_node_accepts_any_request() {
             let found = value(reader, &path, Freshness::Linearizable).await;
             assert!(found.is_some(), "{path}");
         }
+    }
+    for node in &nodes {
+        node.shutdown().await.unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn writers_of_one_key_share_flushes_at_any_node() {
+    const WRITES: u8 = 200;
+    let dir = tempfile::tempdir().unwrap();
+    let nodes = three(dir.path()).await;
+    for node in &nodes {
+        let flushes = || node.status().unwrap().log_flushes;
+        let before = flushes();
+        let outcomes = join_all((0..WRITES).map(|n| run(node, sys::put("/hot", [n])))).await;
+        let entries = BTreeSet::from_iter(outcomes.iter().map(|outcome| outcome.index));
+        assert_eq!(entries.len(), usize::from(WRITES));
+        let flushes = flushes() - before;
+        assert!(flushes < u64::from(WRITES / 4 * 3), "{flushes} flushes");
     }
     for node in &nodes {
         node.shutdown().await.unwrap();

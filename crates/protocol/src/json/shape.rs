@@ -19,19 +19,15 @@ impl Shape {
     /// Measures `text`, which need not be valid.
     pub fn of(text: &[u8]) -> Self {
         let mut shape = Self { bytes: text.len(), values: 1, objects: 0 };
-        let mut bytes = text.iter();
-        while let Some(byte) = bytes.next() {
+        let mut rest = text;
+        while let Some(byte) = rest.split_off_first() {
             match byte {
                 b',' | b'[' => shape.values += 1,
                 b'{' => {
                     shape.values += 1;
                     shape.objects += 1;
                 }
-                b'"' => {
-                    while bytes.find(|byte| matches!(byte, b'"' | b'\\')) == Some(&b'\\') {
-                        bytes.next();
-                    }
-                }
+                b'"' => rest = after_string(rest),
                 _ => {}
             }
         }
@@ -47,6 +43,17 @@ impl Shape {
     pub fn memory_bytes(self) -> usize {
         COST_OF_BYTE * self.bytes + COST_OF_VALUE * self.values + COST_OF_OBJECT * self.objects
     }
+}
+
+/// Skips the rest of a string. Most bytes of a large input are in strings.
+fn after_string(mut text: &[u8]) -> &[u8] {
+    while let Some(at) = memchr::memchr2(b'"', b'\\', text) {
+        if text[at] == b'"' {
+            return &text[at + 1..];
+        }
+        text = text.get(at + 2..).unwrap_or_default();
+    }
+    &[]
 }
 
 #[cfg(test)]

@@ -317,11 +317,10 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
         I::IntoIter: OptionalSend,
     {
         let records: Vec<_> = entries.into_iter().map(record).collect();
-        for record in &records {
-            if let Body::Command(bytes) = &record.body {
-                (self.appended)(record.id.index, bytes);
-            }
-        }
+        let commands = Vec::from_iter(records.iter().filter_map(|record| match &record.body {
+            Body::Command(bytes) => Some((record.id.index, bytes.clone())),
+            Body::Blank | Body::Membership(_) => None,
+        }));
         let bytes = records.iter().map(|record| record.body.len()).sum();
         if self.unflushed_bytes.fetch_add(bytes, Ordering::Relaxed) > UNFLUSHED_BYTES_MAX {
             self.durably(|_| Ok(())).await?;
@@ -334,7 +333,10 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
                 unflushed_bytes.fetch_sub(bytes, Ordering::Relaxed);
                 callback.io_completed(result.inspect_err(|error| flush_failed(&fault, error)));
             }))
-        })
+        })?;
+        // The flush goes first, because a thread that this wakes may take the processor.
+        commands.iter().for_each(|(index, bytes)| (self.appended)(*index, bytes));
+        Ok(())
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {

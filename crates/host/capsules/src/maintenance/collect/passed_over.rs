@@ -10,9 +10,9 @@
 
 use crate::{Change, path::NODES, records::Records};
 use althing_chunks::Ledger;
-use althing_context::{json, threads::STATE_LOOKUPS};
+use althing_context::json;
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, Realm, View, blocking, kv, now_us};
+use althing_realm::{Freshness, Realm, View, kv, now_us};
 use std::sync::Arc;
 
 fn key(member: u64) -> String {
@@ -60,8 +60,8 @@ pub(crate) async fn come_back(records: &Arc<Records>, ledger: &Ledger) -> Result
 pub(crate) async fn check(realm: &Realm, read: Freshness, since: Option<u64>) -> Result<()> {
     let Some(since) = since else { return Ok(()) };
     let view = realm.view(read).await?;
-    let key = key(realm.me());
-    if STATE_LOOKUPS.run(blocking(move || kv::revision(&view, &key))).await? <= since {
+    // The put has just read this key, so its page is cached, and another thread would cost more than the read.
+    if kv::revision(&view, &key(realm.me()))? <= since {
         return Ok(());
     }
     Err(Error::unavailable(

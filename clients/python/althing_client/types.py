@@ -2112,8 +2112,8 @@ class Http(TypedDict):
     """The paths that a webhook's secret opens, like `/ring`."""
     title: NotRequired[str | None]
     """The name on the app's tile. Default: the name of the extension."""
-    uploads: NotRequired[str | None]
-    """The realm's folder for the files that visitors upload, like `/apps/shop/photos`."""
+    uploads: NotRequired[bool]
+    """Whether visitors may upload files. These go to the private folder `/apps/NAME/uploads`."""
     visitors: NotRequired[list[str]]
     """Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`."""
 
@@ -2147,8 +2147,8 @@ class HttpInput(TypedDict):
     """The paths that a webhook's secret opens, like `/ring`."""
     title: NotRequired[str | None]
     """The name on the app's tile. Default: the name of the extension."""
-    uploads: NotRequired[str | None]
-    """The realm's folder for the files that visitors upload, like `/apps/shop/photos`."""
+    uploads: NotRequired[bool]
+    """Whether visitors may upload files. These go to the private folder `/apps/NAME/uploads`."""
     visitors: NotRequired[list[str]]
     """Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`."""
 

@@ -5109,8 +5109,8 @@ export interface components {
             hooks?: string[];
             /** @description The name on the app's tile. Default: the name of the extension. */
             title?: string | null;
-            /** @description The realm's folder for the files that visitors upload, like `/apps/shop/photos`. */
-            uploads?: string | null;
+            /** @description Whether visitors may upload files. These go to the private folder `/apps/NAME/uploads`. */
+            uploads?: boolean;
             /** @description Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`. */
             visitors?: string[];
         };
@@ -5142,8 +5142,8 @@ export interface components {
             hooks?: string[];
             /** @description The name on the app's tile. Default: the name of the extension. */
             title?: string | null;
-            /** @description The realm's folder for the files that visitors upload, like `/apps/shop/photos`. */
-            uploads?: string | null;
+            /** @description Whether visitors may upload files. These go to the private folder `/apps/NAME/uploads`. */
+            uploads?: boolean;
             /** @description Who may open the app besides the owners: `role:NAME` or `key:HEX`. The token `ann` is `role:token-ann`. */
             visitors?: string[];
         };

@@ -242,11 +242,13 @@ impl Bench {
         let program = program.as_ref();
         let is_there = Command::new(program).arg("-h").output().is_ok();
         if !is_there {
-            let name = program.display();
-            self.table
-                .note(format!("There is no `{name}` to compare with. To install it: `{install}`."));
+            self.note_missing(&format!("`{}`", program.display()), install);
         }
         is_there
+    }
+
+    pub(crate) fn note_missing(&mut self, peer: &str, install: &str) {
+        self.table.note(format!("There is no {peer} to compare with. To install it: `{install}`."));
     }
 
     /// Flushes the disk, so that the next measurement does not pay for the writes of the last one.

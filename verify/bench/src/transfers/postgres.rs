@@ -18,6 +18,9 @@ use std::{
 use tempfile::TempDir;
 
 const SCHEMA: &str = include_str!("../../peers/transfers.sql");
+const INSTALL: &str = "micromamba install -c conda-forge postgresql";
+/// The first version with `\syncpipeline`.
+const PGBENCH_VERSION_MIN: u32 = 17;
 /// PostgreSQL refuses to run as root.
 const NOBODY: u32 = 65_534;
 
@@ -30,8 +33,12 @@ pub(super) struct Postgres {
 impl Postgres {
     /// Starts a server with an account for each of `clients`, if PostgreSQL is installed.
     pub(super) fn start(bench: &mut Bench, clients: usize) -> Result<Option<Self>> {
-        // Debian's pgbench is in the PATH, but its server is not. `\syncpipeline` needs version 17.
-        if !bench.has_peer("postgres", "micromamba install -c conda-forge postgresql") {
+        // Debian's pgbench is in the PATH, but its server is not.
+        if !bench.has_peer("postgres", INSTALL) {
+            return Ok(None);
+        }
+        if pgbench_version().is_none_or(|version| version < PGBENCH_VERSION_MIN) {
+            bench.note_missing(&format!("`pgbench` {PGBENCH_VERSION_MIN} or newer"), INSTALL);
             return Ok(None);
         }
         bench.table.note("PostgreSQL flushes each commit before it answers. It checks no token, and signs nothing.");
@@ -82,6 +89,12 @@ impl Postgres {
     pub(super) fn stop(self) -> Result<()> {
         self.process.stop()
     }
+}
+
+/// The major version in a line such as `pgbench (PostgreSQL) 18.6`.
+fn pgbench_version() -> Option<u32> {
+    let line = String::from_utf8(output(Command::new("pgbench").arg("--version")).ok()?).ok()?;
+    line.split(|c: char| !c.is_ascii_digit()).find_map(|digits| digits.parse().ok())
 }
 
 fn server(program: &str, data: &Path) -> Command {

@@ -41,9 +41,9 @@ const WITHOUT_TOKEN: &str = "to let this machine do everything, run `althing own
 const WITH_TOKEN: &str = "this command used the token from ALTHING_TOKEN_FILE or --token-file. If you run this node \
     yourself, leave both out to use the machine's own rights";
 
-/// Default response timeout, long enough for a compilation or a flush to a slow disk.
+/// Default response timeout, long enough for a flush to a slow disk.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(60);
-/// Response timeout for requests that may read the entire log.
+/// Response timeout for requests that may compile a program or read the entire log.
 const ANSWER_WAIT_LONG: Duration = Duration::from_secs(6 * 3_600);
 
 /// The flags that every command takes.
@@ -361,9 +361,10 @@ pub(crate) struct Remote {
 }
 
 impl Remote {
-    /// Connects to `endpoint`, ignoring the global flags.
+    /// Connects to a node that this command has started, ignoring the global flags. The timeout is long, because
+    /// compiling can take minutes on a slow machine.
     pub(crate) async fn connect(endpoint: &Endpoint, out: Output) -> Result<Self> {
-        let options = Options { answer_timeout: ANSWER_WAIT, ..Options::default() };
+        let options = Options { answer_timeout: ANSWER_WAIT_LONG, ..Options::default() };
         let client = Client::connect_with(endpoint, None, options).await?;
         Ok(Self { client, out, read: Freshness::default() })
     }

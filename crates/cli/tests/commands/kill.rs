@@ -81,6 +81,19 @@ async fn write(client: Client, writer: usize, progress: Arc<Progress>) {
     }
 }
 
+/// Returns once the node has acknowledged as many further writes as there are writers.
+async fn until_busy(progress: &[Arc<Progress>]) {
+    let acknowledged =
+        || progress.iter().map(|it| it.acknowledged.lock().unwrap().len()).sum::<usize>();
+    let wanted = acknowledged() + WRITERS;
+    let busy = async {
+        while acknowledged() < wanted {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(30), busy).await.expect("the node takes no writes");
+}
+
 /// Lists the keys written by `writer` in order, with their revisions.
 async fn keys(client: &Client, writer: usize) -> Vec<(u64, u64, u64)> {
     let prefix = format!("/w/{writer}/");
@@ -118,7 +131,10 @@ async fn acknowledged_writes_exist_exactly_once_after_fifty_kills() {
             let client = connect(home.path()).await;
             writers.spawn(write(client, writer, Arc::clone(progress)));
         }
-        // Vary the delay deterministically, so that kills hit startup, an idle log and a busy one.
+        // Every other kill meets a busy log, however slow the machine. The others also hit the first writes.
+        if round % 2 == 0 {
+            until_busy(&progress).await;
+        }
         let pause = Duration::from_millis(round * 37 % 200);
         tokio::time::sleep(pause).await;
         drop(node);

@@ -361,10 +361,18 @@ pub(crate) struct Remote {
 }
 
 impl Remote {
-    /// Connects to a node that this command has started, ignoring the global flags. The timeout is long, because
-    /// compiling can take minutes on a slow machine.
+    /// Connects to `endpoint`, ignoring the global flags.
     pub(crate) async fn connect(endpoint: &Endpoint, out: Output) -> Result<Self> {
-        let options = Options { answer_timeout: ANSWER_WAIT_LONG, ..Options::default() };
+        Self::dial(endpoint, out, ANSWER_WAIT).await
+    }
+
+    /// Like [`Self::connect`], but with a long timeout, because compiling can take minutes on a slow machine.
+    pub(crate) async fn patient(endpoint: &Endpoint, out: Output) -> Result<Self> {
+        Self::dial(endpoint, out, ANSWER_WAIT_LONG).await
+    }
+
+    async fn dial(endpoint: &Endpoint, out: Output, answer_timeout: Duration) -> Result<Self> {
+        let options = Options { answer_timeout, ..Options::default() };
         let client = Client::connect_with(endpoint, None, options).await?;
         Ok(Self { client, out, read: Freshness::default() })
     }

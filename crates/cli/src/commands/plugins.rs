@@ -10,6 +10,7 @@ use crate::{
     prelude::*,
     values::read_within,
 };
+use althing_client::Endpoint;
 use althing_node::{
     Plugin,
     api::drivers::DEVICE_LIST,
@@ -138,7 +139,7 @@ fn denied(denials: &[Denial]) -> Option<String> {
 async fn allow(context: &Context, name: &str) -> Outcome {
     // We edit this machine's permission file, so query the local node regardless of --url.
     let data = context.data()?;
-    let remote = context.own_remote().await?;
+    let remote = Remote::connect(&Endpoint::discover(&data)?, context.out).await?;
     let devices = remote.send(DEVICE_LIST, &Nothing {}).await?;
     // The suggested lines include only the active permissions, so stop if the file failed to load.
     devices.permission_error.map_or(Ok(()), |error| Err(Error::invalid(error)))?;

@@ -109,7 +109,7 @@ async fn play_application(
     let subject = Subject::Application { name: &project.manifest().name, jobs: &jobs };
     let deploy = async |node: &Endpoint, wanted: Deployment<'_>| {
         let file = if let Deployment::Earlier(file) = wanted { file } else { &built.component };
-        install::file(&Remote::connect(node, output).await?, file, &Choices::allowing_all())
+        install::file(&Remote::patient(node, output).await?, file, &Choices::allowing_all())
             .await
             .map(drop)
     };
@@ -127,7 +127,7 @@ async fn deploy(
     built: &Package,
     wanted: Deployment<'_>,
 ) -> Result<()> {
-    let remote = Remote::connect(node, out).await?;
+    let remote = Remote::patient(node, out).await?;
     if let Deployment::Earlier(file) = wanted {
         let earlier = Package::read(file, None, Some(built.program.as_str()), None)?;
         return deploy_package(&remote, &earlier).await.map(drop);

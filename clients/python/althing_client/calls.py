@@ -103,6 +103,10 @@ class Call(Request[Any]):
         self._is_in_doubt = False
 
 
+# The most calls that a node takes in one request.
+CALLS_MAX = 256
+
+
 class Calls(Call):
     """One call for each of many inputs, in one request. It gives an output or an error for each."""
 

@@ -3,13 +3,13 @@
 import json
 import os
 from base64 import b64encode
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Any, Self
 
 from . import files
-from .calls import Call, Calls
+from .calls import CALLS_MAX, Call, Calls
 from .errors import AlthingError, CallsFailed, unavailable
 from .files import Downloaded, LocalPath, Readable, Writable
 from .members import Members
@@ -57,12 +57,24 @@ class Node:
     def call_all(
         self, operation: str, inputs: Iterable[Any], read: Read = "linearizable"
     ) -> list[Any]:
-        """Runs an operation for up to 256 inputs at once, and gives their outputs in the same order.
+        """Runs an operation for each input, 256 at a time, and gives their outputs in the same order.
 
         The calls are independent, and may take effect in any order. If some fail, this raises `CallsFailed`.
         """
-        calls = Calls(operation, list(inputs), read, self._answered_keys)
-        results: list[Any] = calls.run(self._members)
+        if isinstance(inputs, Mapping):
+            raise TypeError("inputs: expected a list of inputs; for a single one, use call()")
+        inputs = list(inputs)
+        results: list[Any] = []
+        for start in range(0, len(inputs), CALLS_MAX):
+            part = inputs[start : start + CALLS_MAX]
+            try:
+                results += Calls(operation, part, read, self._answered_keys).run(self._members)
+            except AlthingError as error:
+                if not results:
+                    raise
+                # The earlier parts stand, so the caller needs their outputs.
+                results += [error] * (len(inputs) - len(results))
+                break
         if failed := [at for at, result in enumerate(results) if isinstance(result, AlthingError)]:
             raise CallsFailed(results, failed)
         return results

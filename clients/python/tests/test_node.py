@@ -36,7 +36,7 @@ class Calls(unittest.TestCase):
 
     def test_each_of_many_calls_has_its_result(self) -> None:
         node = Node.local()
-        keys = [f"/many/{at}" for at in range(256)]
+        keys = [f"/many/{at}" for at in range(600)]
         node.call_all("action:kv.put.v1", ({"key": key, "value": key} for key in keys))
         with self.assertRaises(CallsFailed) as raised:
             node.call_all("query:kv.get.v1", [{"key": keys[-1]}, {"key": "/many/none"}])

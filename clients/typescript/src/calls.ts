@@ -111,6 +111,9 @@ export class Call implements Request<unknown> {
   }
 }
 
+/** The most calls that a node takes in one request. */
+export const CALLS_MAX = 256;
+
 /** One call for each of many inputs, in one request. It gives an output or an error for each. */
 export class Calls extends Call {
   protected override readonly route = "/v1/calls";

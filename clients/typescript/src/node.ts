@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { Call, Calls, type Read } from "./calls.js";
+import { CALLS_MAX, Call, Calls, type Read } from "./calls.js";
 import type { components, Operations } from "./document.js";
 import { AlthingError, CallsFailed } from "./error.js";
 import {
@@ -69,7 +69,7 @@ export class Node {
   }
 
   /**
-   * Runs an operation for up to 256 inputs at once, and gives their outputs in the same order. The
+   * Runs an operation for each input, 256 at a time, and gives their outputs in the same order. The
    * calls are independent, and may take effect in any order. If some fail, this throws `CallsFailed`.
    */
   async callAll<Name extends Operation>(
@@ -77,8 +77,19 @@ export class Node {
     inputs: Iterable<Input<Name>>,
     { read = "linearizable" }: { read?: Read } = {},
   ): Promise<Output<Name>[]> {
-    const calls = new Calls(operation, [...inputs], read, this.answeredKeys);
-    const results = (await calls.run(this.connections)) as unknown[];
+    const all = [...inputs];
+    let results: unknown[] = [];
+    while (results.length < all.length) {
+      const part = all.slice(results.length, results.length + CALLS_MAX);
+      try {
+        const calls = new Calls(operation, part, read, this.answeredKeys);
+        results.push(...((await calls.run(this.connections)) as unknown[]));
+      } catch (error) {
+        if (results.length === 0 || !(error instanceof AlthingError)) throw error;
+        // The earlier parts stand, so the caller needs their outputs.
+        results = results.concat(Array(all.length - results.length).fill(error));
+      }
+    }
     const first = results.find((result) => result instanceof AlthingError);
     if (first) throw new CallsFailed(results, first);
     return results as Output<Name>[];

@@ -33,8 +33,8 @@ test("an error has its kind", async () => {
 
 test("each of many calls has its result", async () => {
   const node = Node.local();
-  const puts = Array.from({ length: 256 }, (_, at) => ({ key: `/all/${at}`, value: `${at}` }));
-  assert.equal((await node.callAll("action:kv.put.v1", puts)).length, 256);
+  const puts = Array.from({ length: 600 }, (_, at) => ({ key: `/all/${at}`, value: `${at}` }));
+  assert.equal((await node.callAll("action:kv.put.v1", puts)).length, 600);
   const read = node.callAll("query:kv.get.v1", [{ key: "/all/255" }, { key: "/all/none" }]);
   const failure = await read.catch((error) => error);
   assert(failure instanceof CallsFailed && failure.kind === "not-found");

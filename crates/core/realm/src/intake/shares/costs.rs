@@ -14,8 +14,8 @@ const UNKNOWN: Duration = Duration::from_millis(1);
 /// Cap on measured costs. A slower call was probably waiting for its image.
 const COST_MAX: Duration = Duration::from_secs(1);
 /// A call above this cost is slow. Cheaper calls rely on a full pipeline, and would lose more by a pause than writers
-/// would gain.
-const CHEAP_MAX: Duration = Duration::from_micros(300);
+/// would gain. On a fast machine, a call takes about half of this in Rust, and twice as much in an interpreter.
+const CHEAP_MAX: Duration = Duration::from_micros(100);
 
 /// The estimated cost of an envelope.
 #[derive(Clone, Copy, Default)]

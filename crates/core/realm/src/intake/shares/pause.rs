@@ -2,12 +2,10 @@
 //!
 //! A short window alone is not enough. It is refilled as soon as a call ends, so a client that sends one write at a
 //! time would find it full for every write. Once a write has queued behind slow calls, no more of them are proposed
-//! until those have been applied, and for a pause in proportion to their cost.
+//! until those have been applied, and for a pause as long as their cost. So writers get up to half of the time.
 
 use std::time::{Duration, Instant};
 
-/// The pause as a fraction of the work that delayed a write. Writers get up to two fifths of the time.
-const PAUSE_PER_WORK: f64 = 2.0 / 3.0;
 /// Limits what callers lose if no further write comes.
 const PAUSE_MAX: Duration = Duration::from_millis(20);
 
@@ -48,7 +46,7 @@ impl Pause {
     /// Further writes never extend a pause, so they cannot starve the callers.
     pub(super) fn note_write(&mut self) {
         if self.phase == Phase::Open && !self.work.is_zero() {
-            let pause = self.work.mul_f64(PAUSE_PER_WORK).min(PAUSE_MAX);
+            let pause = self.work.min(PAUSE_MAX);
             self.phase = Phase::Draining { pause };
         }
     }

@@ -79,7 +79,7 @@ fn kept(writer: Client, caller: Client) -> Kept {
 
 #[test]
 fn a_lone_writer_and_slow_callers_both_keep_a_share() {
-    for cost_us in [500, 2_000, 20_000] {
+    for cost_us in [200, 500, 2_000, 20_000] {
         for route in [AT_LEADER, THROUGH_FOLLOWER] {
             let kept = kept(client(0, route), client(cost_us, route));
             assert!(kept.writer >= 0.3 && kept.callers >= 0.3, "{cost_us} us, {route:?}: {kept:?}");

@@ -8,6 +8,7 @@ import { after, before, test } from "node:test";
 import { complaints } from "./support/browser.ts";
 import { bundled } from "./support/bundle.ts";
 import { goTo, press, Shelf } from "./support/capsules.ts";
+import { imapServer } from "./support/imap.ts";
 import { checkPage, shows } from "./support/office.ts";
 import { until } from "./support/until.ts";
 
@@ -77,14 +78,19 @@ test("a mailbox is connected, corrected and removed, and a taken name is refused
   await press(page, "Connect a mailbox…");
   await page.getByText("Another account has this name.").waitFor();
   await page.getByLabel("Name").fill("home");
-  // The node's own port speaks no IMAP, so the mailbox is stored and fails.
-  await page.getByLabel("IMAP server").fill(new URL(node.address).host);
+  await page.getByLabel("IMAP server").fill(await imapServer(t));
   await page.getByLabel("User").fill("anna");
-  await page.getByLabel("Password").fill("sesame");
+  await page.getByLabel("Password").fill("sesami");
   await page.getByLabel("Folder to copy").fill("Receipts");
+  const connect = page.getByRole("button", { name: "Connect", exact: true });
+  await connect.click();
+  await page.getByText("the server refuses the login").waitFor();
+  await page.getByText("No mailbox is connected").waitFor();
   await checkPage(page);
-  await page.getByRole("button", { name: "Connect", exact: true }).click();
+  await page.getByLabel("Password").fill("sesame");
+  await connect.click();
   await shows(page, "Mailboxes", "to /receipts/mail/home");
+  await shows(page, "Mailboxes", "1 email in total");
   await shows(page, "Credentials", "A password for anna");
   const hasGrant = async () =>
     JSON.stringify(await node.call("query:grant.list.v1", {})).includes("/mail/home");
@@ -92,18 +98,22 @@ test("a mailbox is connected, corrected and removed, and a taken name is refused
 
   const mailboxes = page.getByRole("region", { name: "Mailboxes" });
   await mailboxes.getByRole("button", { name: "Change…" }).click();
-  await page.getByLabel("IMAP server").fill(`localhost:${new URL(node.address).port}`);
-  await page.getByLabel("User").fill("anne");
-  await page.getByLabel("Password").fill("sesame");
+  await page.getByLabel("Folder to copy").fill("Bils");
+  await press(page, "Save");
+  await page.getByText('cannot open the folder "Bils"').waitFor();
   await page.getByLabel("Folder to copy").fill("Bills");
   await checkPage(page);
   await press(page, "Save");
-  await shows(page, "Mailboxes", "From Bills at imaps://localhost");
-  await shows(page, "Credentials", "A password for anne");
+  await shows(page, "Mailboxes", "From Bills at imap://");
+  await mailboxes.getByRole("button", { name: "Change…" }).click();
+  await page.getByLabel("IMAP server").fill(await imapServer(t));
+  await page.getByLabel("Password").fill("sesame");
+  await press(page, "Save");
+  await page.getByRole("form", { name: "Change home" }).waitFor({ state: "detached" });
   await mailboxes.getByRole("button", { name: "Remove…" }).click();
   await press(page, "Remove it");
   await page.getByText("No mailbox is connected").waitFor();
-  await page.getByText("A password for anne").waitFor({ state: "detached" });
+  await page.getByText("A password for anna").waitFor({ state: "detached" });
   assert.ok(!(await hasGrant()), "the nodes may still write there");
 
   await press(page, "Change…");

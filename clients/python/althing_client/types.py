@@ -1456,7 +1456,7 @@ class DoctorCheck(TypedDict):
     check: str
     """
     `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
-    `backup` or `house`.
+    `backup`, `roles`, `models` or `house`.
     """
     seen: str
     """What the check observed, in a few sentences."""
@@ -3143,6 +3143,8 @@ class MailConnectInput(TypedDict):
     The mailbox, and the folder in which its messages are stored. A new account needs `address` and `folders`, and
     uses the credential with its own name by default.
     """
+    verify: NotRequired[bool]
+    """Log in and open each folder first, and change nothing if that fails. Otherwise the nodes keep trying."""
 
 
 class MailFetched(TypedDict):
@@ -6333,6 +6335,19 @@ class UninviteInput(TypedDict):
     """The invitation's public key, in hexadecimal, as query:member.list.v1 shows it."""
 
 
+class UnreadCauses(TypedDict):
+    """Why papers are unread. Each counts once."""
+
+    model_missing: int
+    """These have scanned pages, and the OCR model is not installed."""
+    program_missing: int
+    """No member that is up runs `althing-models`."""
+    switched_off: int
+    """The policy of their folder says `read_papers: false`."""
+    waiting: int
+    """The nodes will read these by themselves."""
+
+
 UnreadInput = TypedDict(
     'UnreadInput',
     {
@@ -6565,17 +6580,18 @@ class WordMatches(TypedDict):
 
     entries: list[VdfsEntry]
     """The entries that the caller may read, sorted by path."""
+    faults: dict[str, str]
+    """The reason and the remedy for each path in `unreadable`."""
     may_read: bool
-    """Whether the caller has the grants to read one of the unread papers: `node/ocr`, and `sys/put` at its path."""
+    """Whether the caller may have one of the unread papers read at once, with `action:vdfs.read_papers.v1`."""
     next: NotRequired[str | None]
     """The `after` value for the next page, if there is one. A short or empty page may have one, too."""
     unread: int
-    """
-    The number of PDFs and TIFFs in the whole folder that were not searched, because their current content is
-    unread. `action:vdfs.read_papers.v1` reads them.
-    """
+    """The number of PDFs and TIFFs in the whole folder whose current content is not read yet, or only in part."""
+    unread_causes: UnreadCauses
+    """The unread papers by cause."""
     unreadable: list[str]
-    """The first 5 papers in the whole folder that OCR has rejected, for example as damaged. They are not in `unread`."""
+    """The first 5 papers in the whole folder that cannot be read to the end. They are not in `unread`."""
 
 
 class WordsInput(TypedDict):
@@ -9367,6 +9383,8 @@ class Policy(TypedDict):
     """How stored chunks are encrypted."""
     placement: NotRequired[PolicyPlacement | None]
     """The program that decides where files are stored. Without one, up to 3 nodes have copies."""
+    read_papers: NotRequired[bool | None]
+    """Whether the nodes read each PDF and TIFF by themselves, so that a search finds its words. Default: `true`."""
     require_signature: bool
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[Transform]
@@ -9386,6 +9404,8 @@ class PolicySetInputPolicy(TypedDict):
     """How stored chunks are encrypted."""
     placement: NotRequired[PolicyPlacementInput | None]
     """The program that decides where files are stored. Without one, up to 3 nodes have copies."""
+    read_papers: NotRequired[bool | None]
+    """Whether the nodes read each PDF and TIFF by themselves, so that a search finds its words. Default: `true`."""
     require_signature: NotRequired[bool]
     """Whether each transform needs the signature of a trusted publisher."""
     transform: NotRequired[list[TransformInput]]

@@ -4090,7 +4090,7 @@ export interface components {
         DoctorCheck: {
             /**
              * @description `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
-             *     `backup` or `house`.
+             *     `backup`, `roles`, `models` or `house`.
              */
             check: string;
             /** @description What the check observed, in a few sentences. */
@@ -6480,6 +6480,8 @@ export interface components {
                 /** @description The connection counts as dead if the server does not respond for this many seconds: 1 to 300. */
                 timeout_s?: number;
             };
+            /** @description Log in and open each folder first, and change nothing if that fails. Otherwise the nodes keep trying. */
+            verify?: boolean;
         };
         /** @description The result of a fetch. */
         MailFetched: {
@@ -7762,6 +7764,8 @@ export interface components {
             encryption: components["schemas"]["Encryption"];
             /** @description The program that decides where files are stored. Without one, up to 3 nodes have copies. */
             placement?: components["schemas"]["PolicyPlacement"] | null;
+            /** @description Whether the nodes read each PDF and TIFF by themselves, so that a search finds its words. Default: `true`. */
+            read_papers?: boolean | null;
             /**
              * @description Whether each transform needs the signature of a trusted publisher.
              * @default false
@@ -7826,6 +7830,8 @@ export interface components {
                 encryption?: components["schemas"]["EncryptionInput"];
                 /** @description The program that decides where files are stored. Without one, up to 3 nodes have copies. */
                 placement?: components["schemas"]["PolicyPlacementInput"] | null;
+                /** @description Whether the nodes read each PDF and TIFF by themselves, so that a search finds its words. Default: `true`. */
+                read_papers?: boolean | null;
                 /** @description Whether each transform needs the signature of a trusted publisher. */
                 require_signature?: boolean;
                 /** @description The transforms to apply, in order. Each receives the previous one's output. */
@@ -11128,6 +11134,17 @@ export interface components {
             /** @description The invitation's public key, in hexadecimal, as query:member.list.v1 shows it. */
             invite: string;
         };
+        /** @description Why papers are unread. Each counts once. */
+        UnreadCauses: {
+            /** @description These have scanned pages, and the OCR model is not installed. */
+            model_missing: number;
+            /** @description No member that is up runs `althing-models`. */
+            program_missing: number;
+            /** @description The policy of their folder says `read_papers: false`. */
+            switched_off: number;
+            /** @description The nodes will read these by themselves. */
+            waiting: number;
+        };
         /** @description Selects the entries to count. */
         UnreadInput: {
             /**
@@ -11464,16 +11481,30 @@ export interface components {
         WordMatches: {
             /** @description The entries that the caller may read, sorted by path. */
             entries: components["schemas"]["VdfsEntry"][];
-            /** @description Whether the caller has the grants to read one of the unread papers: `node/ocr`, and `sys/put` at its path. */
+            /**
+             * @description The reason and the remedy for each path in `unreadable`.
+             * @default {}
+             */
+            faults: {
+                [key: string]: string;
+            };
+            /** @description Whether the caller may have one of the unread papers read at once, with `action:vdfs.read_papers.v1`. */
             may_read: boolean;
             /** @description The `after` value for the next page, if there is one. A short or empty page may have one, too. */
             next?: string | null;
-            /**
-             * @description The number of PDFs and TIFFs in the whole folder that were not searched, because their current content is
-             *     unread. `action:vdfs.read_papers.v1` reads them.
-             */
+            /** @description The number of PDFs and TIFFs in the whole folder whose current content is not read yet, or only in part. */
             unread: number;
-            /** @description The first 5 papers in the whole folder that OCR has rejected, for example as damaged. They are not in `unread`. */
+            /**
+             * @description The unread papers by cause.
+             * @default {
+             *       "model_missing": 0,
+             *       "program_missing": 0,
+             *       "switched_off": 0,
+             *       "waiting": 0
+             *     }
+             */
+            unread_causes: components["schemas"]["UnreadCauses"];
+            /** @description The first 5 papers in the whole folder that cannot be read to the end. They are not in `unread`. */
             unreadable: string[];
         };
         /** @description A search for words in papers. */

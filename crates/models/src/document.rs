@@ -2,16 +2,17 @@
 
 use crate::{
     layout::{Piece, check_count, sheet},
-    pdf,
+    pdf::{self, TextLayer},
     pixels::{Engine, Picture},
 };
-use althing_models_wire::{OcrSource, Outline, Sheet};
+use althing_media_kinds::Format;
+use althing_models_wire::{Layer, OcrSource, Outline, Sheet};
 use althing_protocol::{Error, Result};
 use hayro::{
     hayro_syntax::{Pdf, page::Page},
     kurbo::Affine,
 };
-use image::ImageFormat::{Jpeg, Png, Tiff, WebP};
+use image::ImageFormat;
 
 pub(crate) enum Document {
     Picture(Picture),
@@ -22,15 +23,15 @@ pub(crate) enum Document {
 impl Document {
     /// Detects the format from the content, because names and media types are often wrong.
     pub(crate) fn open(bytes: Vec<u8>) -> Result<Self> {
-        match image::guess_format(&bytes) {
-            Ok(format @ (Jpeg | Png | WebP)) => Picture::decode(&bytes, format).map(Self::Picture),
-            Ok(Tiff) => Ok(Self::Tiff(bytes)),
-            _ if heic_rs::ftyp::parse(&bytes).is_ok() => Picture::heic(&bytes).map(Self::Picture),
-            _ if bytes.windows(5).take(1024).any(|window| window == b"%PDF-") => {
-                pdf::open(bytes).map(Self::Pdf)
-            }
-            _ if bytes.is_empty() => Err(Error::invalid("is empty; copy the file again")),
-            _ => Err(Error::invalid("is not a JPEG, PNG, WebP, HEIC, TIFF or PDF; convert it")),
+        match Format::of("", &bytes) {
+            Some(Format::Pdf) => pdf::open(bytes).map(Self::Pdf),
+            Some(Format::Jpeg) => Picture::decode(&bytes, ImageFormat::Jpeg).map(Self::Picture),
+            Some(Format::Png) => Picture::decode(&bytes, ImageFormat::Png).map(Self::Picture),
+            Some(Format::WebP) => Picture::decode(&bytes, ImageFormat::WebP).map(Self::Picture),
+            Some(Format::Heic | Format::Heif) => Picture::heic(&bytes).map(Self::Picture),
+            Some(Format::Tiff) => Ok(Self::Tiff(bytes)),
+            None if bytes.is_empty() => Err(Error::invalid("is empty; copy the file again")),
+            None => Err(Error::invalid("is not a JPEG, PNG, WebP, HEIC, TIFF or PDF; convert it")),
         }
     }
 
@@ -41,6 +42,17 @@ impl Document {
             Self::Pdf(pdf) => (pdf.pages().len() as u32, pdf::attachments(pdf)?),
         };
         Ok(Outline { page_count, attachments })
+    }
+
+    /// Reads what page `number` (1-based) gives without the model.
+    pub(crate) fn layer(&self, number: u32) -> Result<Layer> {
+        let Self::Pdf(pdf) = self else { return Ok(Layer::default()) };
+        let page = pdf::page(pdf, number)?;
+        let TextLayer { mut pieces, is_whole } = pdf::text_layer(page);
+        check_count(pieces.len())?;
+        pdf::add_form_values(page, &mut pieces)?;
+        let Sheet { lines, .. } = sheet(number, pdf::size(page), OcrSource::Text, pieces);
+        Ok(Layer { lines, is_whole })
     }
 
     /// Reads page `number` (1-based). Calls `decoded` when only inference remains.
@@ -61,7 +73,8 @@ impl Document {
             }
             Self::Pdf(pdf) => {
                 let page = pdf::page(pdf, number)?;
-                let (source, pieces) = read_pdf(page, engine, decoded)?;
+                let (source, mut pieces) = read_pdf(page, engine, decoded)?;
+                pdf::add_form_values(page, &mut pieces)?;
                 Ok(sheet(number, pdf::size(page), source, pieces))
             }
         }
@@ -73,7 +86,8 @@ fn read_pdf<'a>(
     engine: Option<&Engine>,
     decoded: impl FnOnce(),
 ) -> Result<(OcrSource, Vec<Piece>)> {
-    let layer = pdf::text_layer(page);
+    let TextLayer { pieces, is_whole } = pdf::text_layer(page);
+    let layer = is_whole.then_some(pieces);
     check_count(layer.as_ref().map_or(0, Vec::len))?;
     let Some(engine) = engine else {
         return Ok((OcrSource::Text, layer.ok_or_else(needs_model)?));

@@ -1,6 +1,9 @@
 //! Deskews a page and groups its text into the printed rows.
 
-use crate::geometry::{Strip, direction, wrap};
+use crate::{
+    bidi::is_right_to_left,
+    geometry::{Strip, direction, wrap},
+};
 use althing_models_wire::{OcrBox, OcrLine, OcrPage, OcrSource, Sheet, limits::PAGE_LINES_MAX};
 use althing_protocol::{Error, Result};
 use hayro::kurbo::{Affine, Size};
@@ -107,6 +110,9 @@ fn rows(placed: Vec<Placed>) -> Vec<Vec<Piece>> {
             _ => {
                 let mut row: Vec<_> = part.iter().map(|placed| placed.piece.clone()).collect();
                 row.sort_by(|a, b| a.strip.center.x.total_cmp(&b.strip.center.x));
+                if is_right_to_left(row.iter().flat_map(|piece| piece.text.chars())) {
+                    row.reverse();
+                }
                 rows.push(row);
             }
         }

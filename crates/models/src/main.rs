@@ -7,11 +7,12 @@
 //!   serve ─> document ─> pdf/ or pixels/ ─> layout: rows
 //!     ├────> media/: thumbnails, and the dates of pictures and videos
 //!     └────> embeddings
-//!   confine: process resource limits          samples: synthetic receipts
+//!   confine: limits, and no files or sockets  samples: synthetic receipts
 //! ```
 //!
 //! Out of scope: realms, capsules and networking.
 
+mod bidi;
 mod confine;
 mod document;
 mod embeddings;
@@ -63,6 +64,10 @@ fn run(args: &[&str]) -> io::Result<()> {
             let seed = seed.parse().map_err(io::Error::other)?;
             let count = count.parse().map_err(io::Error::other)?;
             samples::write(Path::new("."), seed, count, kind == "mails")
+        }
+        ["confinement"] => {
+            let confinement = serde_json::to_string(&confine::confine()?)?;
+            writeln!(io::stdout(), "{GREETING}{confinement}")
         }
         ["--version"] => io::stdout().write_all(GREETING.as_bytes()),
         ["--help" | "-h"] => io::stdout().write_all(HELP.as_bytes()),

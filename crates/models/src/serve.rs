@@ -29,11 +29,11 @@ pub(crate) fn serve(model: Option<Model>) -> io::Result<()> {
     let mut out = io::stdout().lock();
     out.write_all(GREETING.as_bytes())?;
     out.flush()?;
-    confine()?;
     // Searches and requested thumbnails keep their priority, because somebody is waiting for them.
     if model == Some(Model::Ocr) {
         yield_to_others()?;
     }
+    confine()?;
     let mut server =
         Server { model, frames: listen()?, ocr: None, embeddings: None, document: None };
     while let Ok(request) = server.frames.recv() {
@@ -78,6 +78,10 @@ struct Server {
 }
 
 impl Server {
+    fn document(&self) -> Result<&Document> {
+        self.document.as_ref().ok_or_else(|| Error::internal("no file is open"))
+    }
+
     fn answer(&mut self, request: Request) -> Result<Vec<u8>> {
         allow_cpu(DECODE_CPU_MAX);
         let file = || self.frames.recv().unwrap_or_default();
@@ -99,11 +103,10 @@ impl Server {
                 json(&self.document.insert(Document::open(file())?).outline()?)
             }
             Request::Page { number, with_model } => {
-                let document = self.document.as_ref();
-                let document = document.ok_or_else(|| Error::internal("no file is open"))?;
                 let engine = self.ocr.as_ref().filter(|_| with_model);
-                json(&document.read(number, engine, || allow_cpu(MODEL_CPU_MAX))?)
+                json(&self.document()?.read(number, engine, || allow_cpu(MODEL_CPU_MAX))?)
             }
+            Request::Layer { number } => json(&self.document()?.layer(number)?),
             Request::Embed => {
                 let text = file();
                 let engine = self.embeddings.as_ref();

@@ -54,6 +54,7 @@ pub(crate) struct NodeFeatures {
     pub(crate) extensions: Arc<Extensions>,
     pub(crate) apps: Arc<Apps>,
     pub(crate) workers: Arc<Workers>,
+    pub(crate) ai: Arc<Ai>,
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
     pub(crate) spokes: Arc<Spokes>,
@@ -183,6 +184,7 @@ impl NodeFeatures {
             extensions,
             apps,
             workers,
+            ai,
             drivers,
             spokes,
             installer,

@@ -99,7 +99,7 @@ async function* withText(
 }
 
 /** The papers of one folder that a search could not look into. */
-export type Skipped = Pick<Schemas["WordMatches"], "unread" | "may_read" | "unreadable">;
+export type Skipped = Pick<Schemas["WordMatches"], "unread_causes" | "faults">;
 
 /** The papers that contain all words of `text`. `onSkipped` is called once for each folder. */
 export async function* byWords(

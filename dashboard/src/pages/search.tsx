@@ -80,7 +80,7 @@ function ByWords({ folders, text }: Props) {
         find={(signal) => byWords(folders, text, signal, note)}
         none="No paper that has been read contains this."
       />
-      <UnreadPapers folders={folders} skipped={skipped} onRead={searchAgain} />
+      <UnreadPapers skipped={skipped} searchAgain={searchAgain} />
     </section>
   );
 }

@@ -26,7 +26,7 @@ pub(crate) struct Args {
     /// FILE is the path of a file in the realm; `althing search` then finds its words
     #[arg(long)]
     capsule: bool,
-    /// FILE is a folder or file in the realm: read its new papers for `althing search`
+    /// FILE is a folder or file in the realm: read it for `althing search` now
     #[arg(long, conflicts_with = "pages")]
     index: bool,
     /// With --index, read JPEG, PNG, WebP and HEIC files as well as PDFs and TIFFs

@@ -9,6 +9,7 @@ use althing_protocol::without_subject;
 use althing_vdfs::{
     api::{SearchInput as NamesInput, VDFS_SEARCH, VDFS_SEARCH_WORDS, WordMatches, WordsInput},
     limits::SEARCH_TEXT_BYTES_MAX,
+    words::UnreadCauses,
 };
 use serde::Serialize;
 
@@ -147,22 +148,22 @@ fn show_words(out: Output, folder: &str, words: &WordMatches) -> Outcome {
     if words.next.is_some() {
         out.note("there may be more papers; add a word, or raise --limit");
     }
-    if words.unread > 0 {
-        let command = format!("`althing ocr --index {}`", shell_word(folder));
-        let remedy = if words.may_read {
-            format!("run {command}")
-        } else {
-            format!(
-                "ask an owner to run {command}, or, if your private folder has papers, to let you \
-                 do it with `althing grant YOUR_NAME node/ocr`"
-            )
-        };
-        let papers = counted(words.unread, "paper");
-        out.note(&format!("{papers} not read yet, and so not searched; {remedy}"));
+    let UnreadCauses { waiting, model_missing, program_missing, switched_off } =
+        words.unread_causes;
+    let index = format!("; `althing ocr --index {}` reads them once", shell_word(folder));
+    let index = if words.may_read { &index } else { "" };
+    for (count, cause) in [
+        (waiting, "reading goes on in the background; search again later".to_owned()),
+        (model_missing, "scans need the OCR model; run `althing models install ocr`".to_owned()),
+        (program_missing, "no member runs althing-models; see `althing models list`".to_owned()),
+        (switched_off, format!("the policy says `read_papers: false`{index}")),
+    ] {
+        if count > 0 {
+            out.note(&format!("{} not read yet: {cause}", counted(count, "paper")));
+        }
     }
-    if !words.unreadable.is_empty() {
-        let paths = words.unreadable.join(", ");
-        out.note(&format!("papers that OCR cannot read are not searched, such as {paths}"));
+    for (path, fault) in &words.faults {
+        out.note(&format!("not fully searched: {path}: {fault}"));
     }
     Ok(())
 }

@@ -104,7 +104,7 @@ fn difficult_documents_are_read_correctly_or_flagged() {
     user.says(&["extension", "install", EXTENSION, "--grant", "all"]);
     let papers = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/commands/receipts");
     user.says(&["file", "put", papers, "/"]);
-    totals(&user, 5);
+    totals(&user, 6);
     let read = |name: &str| {
         let receipt = user.json(&["receipts", "show", name]);
         let values = ["merchant", "total", "currency"].map(|field| &receipt[field]["value"]);
@@ -115,6 +115,7 @@ fn difficult_documents_are_read_correctly_or_flagged() {
     assert_eq!(read("merchant-only-in-foot.pdf"), "Heron Pantry, 5.90, GBP");
     assert_eq!(read("kuna.pdf"), "Konoba Galeb d.o.o., 36.00, HRK");
     assert_eq!(read("rmb.eml"), "Willow Tea House, 46.00, CNY");
+    assert_eq!(read("pdf-with-prefix.eml"), "Heron Plumbing Ltd, 22.20, GBP");
 
     // Without the OCR model, only the scanner's embedded text layer is available.
     let guess = read("scan-bad-layer.pdf");

@@ -1,15 +1,17 @@
-//! Tests reading stored papers and finding their words, without any model.
+//! Tests reading stored papers and finding their words.
 
 use crate::{
-    sample_file,
-    samples::{Sample, scan, stream},
+    model_dir, sample_file,
+    samples::{RECEIPT, Sample, scan, stream},
 };
 use althing_ai::limits::PAPER_PAGES_MAX;
-use althing_harness::{Machine, User};
-use serde_json::{Value, json};
+use althing_harness::{Cluster, Machine, User, until};
+use althing_ocr::limits::{FILE_BYTES_MAX, SENT_BYTES_MAX};
+use serde_json::json;
 use std::fs;
 
 const NUMBER: &str = "ZX-448812";
+const PAPERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/ocr/papers");
 
 fn put(user: &User, path: &str, pages: &[impl AsRef<str>]) {
     let page = |text: &str| stream("", &format!("BT /F 9 Tf 9 9 Td ({text}) Tj ET"));
@@ -23,20 +25,31 @@ fn found(user: &User, args: &[&str]) -> String {
     Vec::from_iter(user.says(&[&["search"], args].concat()).lines().skip(1)).join(" ")
 }
 
-fn unread(user: &User) -> Value {
-    user.json(&["ops", "call", "query:vdfs.search_words.v1", r#"{"text": "a"}"#])["unread"].take()
+/// The causes for which papers are unread, with their counts.
+fn unread(user: &User) -> String {
+    let page = user.json(&["ops", "call", "query:vdfs.search_words.v1", r#"{"text": "a"}"#]);
+    let causes =
+        page["unread_causes"].as_object().unwrap().iter().filter(|(_, count)| **count != 0);
+    Vec::from_iter(causes.map(|(cause, count)| format!("{count} {cause}"))).join(", ")
+}
+
+fn until_unread(user: &User, causes: &str) {
+    until(&format!("the unread papers {causes:?}"), || (unread(user) == causes).then_some(()));
+}
+
+fn set_policy(user: &User, folder: &str, policy: &str) {
+    user.write("policy.yaml", policy);
+    user.says(&["policy", "set", folder, user.path("policy.yaml").to_str().unwrap()]);
 }
 
 #[tokio::test]
-async fn a_read_number_is_found_after_a_restart_and_is_never_on_disk() {
+async fn a_number_is_found_after_a_restart_and_is_never_on_disk() {
     let mut machine = Machine::new(&[]);
     machine.start().await;
     let user = &machine.user;
     put(user, "/papers/0000124.pdf", &["Invoice", NUMBER]);
-    let before = user.run(&["search", NUMBER]);
-    assert!(before.out.is_empty() && before.err.contains("`althing ocr --index /`"), "{before:?}");
+    until_unread(user, "");
     assert_eq!(found(user, &["0000124"]), "/papers/0000124.pdf");
-    user.says(&["ocr", "--capsule", "/papers/0000124.pdf"]);
     assert_eq!(found(user, &[NUMBER]), "/papers/0000124.pdf");
     machine.terminate();
     machine.start().await;
@@ -55,23 +68,61 @@ async fn a_read_number_is_found_after_a_restart_and_is_never_on_disk() {
 }
 
 #[test]
-fn words_follow_moves_and_the_trash_but_not_new_content() {
+fn a_paper_is_found_by_the_words_that_it_shows() {
+    let user = User::new();
+    let _node = user.up();
+    user.says(&["file", "put", PAPERS, "/"]);
+    let late = [b"TEXTmdos ".as_slice(), &Sample::of(RECEIPT).pdf()].concat();
+    user.says(&["file", "put", &sample_file(&user, &late), "/papers/no ending"]);
+    until_unread(&user, "");
+    for (word, name) in [
+        ("termination", "hyphen.pdf"),
+        ("Kündigung", "accent.pdf"),
+        ("חשבונית", "hebrew.pdf"),
+        ("Okafor", "form.pdf"),
+        ("Rechnung", "spaced.pdf"),
+        ("Roggenbrot", "no ending"),
+    ] {
+        assert_eq!(found(&user, &[word]), format!("/papers/{name}"));
+    }
+}
+
+#[test]
+fn words_follow_moves_copies_and_the_trash_but_not_new_content() {
     let user = User::new();
     let _node = user.up();
     put(&user, "/in/a.pdf", &[NUMBER]);
-    assert_eq!(user.says(&["ocr", "--index", "/"]), "1 paper read");
-    user.says(&["file", "mv", "/in", "/paid"]);
+    until_unread(&user, "");
+    set_policy(&user, "/paid", "read_papers: false");
+    user.says(&["file", "mv", "/in/a.pdf", "/paid/a.pdf"]);
     assert_eq!(found(&user, &[NUMBER]), "/paid/a.pdf");
     user.says(&["file", "rm", "/paid/a.pdf"]);
-    assert_eq!(found(&user, &[NUMBER]), "");
-    assert_eq!(unread(&user), 0);
+    assert_eq!((found(&user, &[NUMBER]), unread(&user)), Default::default());
     user.says(&["file", "undelete", "/paid/a.pdf"]);
-    assert_eq!(found(&user, &[NUMBER]), "/paid/a.pdf");
+    user.says(&["file", "cp", "/paid/a.pdf", "/paid/b.pdf"]);
+    assert_eq!(found(&user, &[NUMBER]), "/paid/a.pdf /paid/b.pdf");
     put(&user, "/paid/a.pdf", &["Reminder"]);
-    assert_eq!(found(&user, &[NUMBER]), "");
-    assert_eq!(unread(&user), 1);
-    assert_eq!(user.says(&["ocr", "--index", "/paid", "--pictures"]), "1 paper read");
-    assert_eq!(found(&user, &["reminder"]), "/paid/a.pdf");
+    assert_eq!(found(&user, &[NUMBER]), "/paid/b.pdf");
+    assert_eq!(unread(&user), "1 switched_off");
+}
+
+#[test]
+fn a_folder_that_is_switched_off_is_read_only_on_request() {
+    let user = User::new();
+    let _node = user.up();
+    set_policy(&user, "/old/1990", "compression: lz4");
+    set_policy(&user, "/old", "read_papers: false");
+    for path in ["/new.pdf", "/old/a.pdf", "/old/1990/b.pdf", "/newer.pdf"] {
+        put(&user, path, &[NUMBER]);
+    }
+    until_unread(&user, "2 switched_off");
+    let advice = user.run(&["search", NUMBER]).err;
+    assert!(advice.contains("`read_papers: false`; `althing ocr --index /`"), "{advice}");
+    assert_eq!(user.says(&["ocr", "--index", "/old/1990"]), "1 paper read");
+    assert_eq!(found(&user, &[NUMBER]), "/new.pdf /newer.pdf /old/1990/b.pdf");
+    set_policy(&user, "/old", "read_papers: true");
+    until_unread(&user, "");
+    assert_eq!(found(&user, &[NUMBER, "--in", "/old"]), "/old/1990/b.pdf /old/a.pdf");
 }
 
 #[test]
@@ -79,17 +130,19 @@ fn a_transform_hides_the_words_of_the_original() {
     let user = User::new();
     let _node = user.up();
     put(&user, "/in/a.pdf", &["ann@example.org"]);
-    user.says(&["ocr", "--index", "/in"]);
-    assert_eq!(found(&user, &["ann@"]), "/in/a.pdf");
+    user.says(&["file", "cp", "/in/a.pdf", "/copy.pdf"]);
+    until_unread(&user, "");
     let redact = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/transforms/redact.wasm");
-    user.write("policy.yaml", &format!("transform:\n  - name: a\n    image: file://{redact}\n"));
-    user.says(&["policy", "set", "/in", user.path("policy.yaml").to_str().unwrap()]);
-    assert_eq!(unread(&user), 1);
+    set_policy(&user, "/in", &format!("transform:\n  - name: a\n    image: file://{redact}\n"));
+    assert_eq!(found(&user, &["ann@"]), "/copy.pdf");
+    // The transform refuses PDFs.
+    until_unread(&user, "");
+    assert!(user.run(&["search", "ann@"]).err.contains("not fully searched: /in/a.pdf: "));
     let sidecar = json!({"entry": "/in/a.pdf", "name": "ocr.txt", "data": "ann@example.org"});
     user.says(&["ops", "call", "action:vdfs.write_sidecar.v1", &sidecar.to_string()]);
-    assert_eq!(found(&user, &["ann@"]), "");
+    assert_eq!(found(&user, &["ann@"]), "/copy.pdf");
     user.says(&["policy", "rm", "/in"]);
-    assert_eq!(found(&user, &["ann@"]), "/in/a.pdf");
+    assert_eq!(found(&user, &["ann@"]), "/copy.pdf /in/a.pdf");
 }
 
 #[test]
@@ -99,7 +152,7 @@ fn a_link_finds_only_the_papers_that_it_shares() {
     for path in ["/shared/a.pdf", "/shared/b.pdf", "/other/c.pdf"] {
         put(&user, path, &[NUMBER]);
     }
-    user.says(&["ocr", "--index", "/"]);
+    until_unread(&user, "");
     let link = user.json(&["ops", "call", "action:share.create.v1", r#"{"folder": "/shared"}"#]);
     user.write("token", link["token"].as_str().unwrap());
     let token = user.path("token");
@@ -113,41 +166,57 @@ fn a_link_finds_only_the_papers_that_it_shares() {
 }
 
 #[test]
-fn unreadable_and_overlong_papers_are_reported_and_do_not_stop_a_folder() {
+fn bad_papers_are_marked_with_their_reasons_and_scans_wait_for_the_model() {
     let user = User::new();
     let _node = user.up();
+    let put_bytes =
+        |bytes: &[u8], path| user.says(&["file", "put", &sample_file(&user, bytes), path]);
     for path in ["/in/._a.pdf", "/in/a.pdf", "/in/photo.jpg"] {
-        user.says(&["file", "put", &sample_file(&user, b"damaged"), path]);
+        put_bytes(b"damaged", path);
     }
-    user.says(&["file", "put", &sample_file(&user, &scan()), "/in/b.pdf"]);
+    put_bytes(&scan(), "/in/b.pdf");
+    let pages = vec![
+        stream("", "BT /F 9 Tf 9 9 Td (Intact) Tj ET"),
+        stream("/Filter /ASCIIHexDecode", "no hex"),
+    ];
+    put_bytes(&Sample { pages, ..Sample::default() }.pdf(), "/in/c.pdf");
+    put_bytes(&vec![0; FILE_BYTES_MAX + 1], "/in/d.PDF");
     let pages = Vec::from_iter((1..=PAPER_PAGES_MAX + 1).map(|number| format!("Page {number}")));
-    put(&user, "/in/c.pdf", &pages);
-    put(&user, "/in/d.PDF", &[NUMBER]);
-    let ran = user.run(&["ocr", "--index", "/in"]);
-    assert_eq!((ran.code, ran.out.trim_end()), (1, "1 paper read, 3 failed"), "{ran:?}");
-    for note in ["/in/a.pdf", "althing models install ocr", "only its beginning"] {
-        assert!(ran.err.contains(note), "{ran:?}");
+    put(&user, "/in/e.pdf", &pages);
+    until_unread(&user, "1 model_missing");
+    let notes = user.run(&["search", NUMBER]).err;
+    for note in [
+        "1 paper not read yet: scans need the OCR model",
+        "/in/a.pdf: is not a JPEG",
+        "/in/c.pdf: page 2: is damaged",
+        "/in/d.PDF: has more than 64 MiB",
+        "/in/e.pdf: has more than 500 pages",
+    ] {
+        assert!(notes.contains(note), "{note}: {notes}");
     }
-    assert_eq!(found(&user, &[&PAPER_PAGES_MAX.to_string()]), "/in/c.pdf");
-    // Only the scan is worth another attempt, once the model is installed.
-    assert_eq!(unread(&user), 1);
-    assert!(user.run(&["search", NUMBER]).err.contains("not searched, such as /in/a.pdf\n"));
+    assert_eq!(found(&user, &["scanned"]), "/in/b.pdf");
+    assert_eq!(found(&user, &["intact"]), "/in/c.pdf");
+    assert_eq!(found(&user, &[&PAPER_PAGES_MAX.to_string()]), "/in/e.pdf");
+    let ran = user.run(&["ocr", "--index", "/in"]);
+    assert_eq!((ran.code, ran.out.trim_end()), (1, "0 papers read, 1 failed"), "{ran:?}");
+
     put(&user, "/in/a.pdf", &["Repaired"]);
-    assert_eq!(unread(&user), 2);
+    user.says(&["models", "install", "ocr", "--from", model_dir()]);
+    until_unread(&user, "");
+    assert_eq!(found(&user, &["repaired"]), "/in/a.pdf");
+    assert_eq!(found(&user, &["roggenbrot"]), "/in/b.pdf");
 }
 
-#[test]
-fn only_a_caller_with_the_grants_is_told_to_read_papers() {
-    let user = User::new();
-    let (_node, said) = user.up_with(&[]);
-    put(&user, "/a.pdf", &[NUMBER]);
-    user.write("token", user.json(&["token", "new", "ann"])["token"].as_str().unwrap());
-    user.says(&["grant", "ann", "sys/get|list|put", "--prefix", "/"]);
-    let token = user.path("token");
-    let ann = ["--url", said["address"].as_str().unwrap(), "--token-file", token.to_str().unwrap()];
-    let advice = || user.run(&[&ann[..], &["search", NUMBER]].concat()).err;
-    assert!(advice().contains("; ask an owner"), "{}", advice());
-    user.says(&["grant", "ann", "node/ocr"]);
-    assert!(advice().contains("; run `althing ocr --index /`"), "{}", advice());
-    assert_eq!(user.says(&[&ann[..], &["ocr", "--index", "/"]].concat()), "1 paper read");
+#[tokio::test]
+async fn papers_wait_for_a_member_that_runs_models_and_may_exceed_a_message() {
+    let mut cluster = Cluster::with(1, &["ai.run_models=false"]).await;
+    let padding = stream("", &" ".repeat(SENT_BYTES_MAX));
+    let large = Sample { objects: vec![padding], ..Sample::of(RECEIPT) }.pdf();
+    let user = &cluster.running().user;
+    user.says(&["file", "put", &sample_file(user, &large), "/a.pdf"]);
+    assert_eq!(unread(user), "1 program_missing");
+    cluster.add(Machine::new(&[])).await;
+    let user = &cluster.running().user;
+    until_unread(user, "");
+    assert_eq!(found(user, &["roggenbrot"]), "/a.pdf");
 }

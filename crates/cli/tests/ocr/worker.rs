@@ -76,6 +76,22 @@ fn cache_hits_skip_the_worker_and_a_decompression_bomb_kills_only_the_worker() {
 }
 
 #[test]
+fn each_thread_of_a_worker_is_confined_and_the_doctor_says_so() {
+    let user = User::new();
+    let node = user.up();
+    ocr(&user, &Sample::of(RECEIPT).pdf());
+    let worker = worker_of(&node).unwrap();
+    for thread in fs::read_dir(format!("/proc/{worker}/task")).unwrap() {
+        let status = fs::read_to_string(thread.unwrap().path().join("status")).unwrap();
+        assert!(status.contains("NoNewPrivs:\t1\nSeccomp:\t2"), "{status}");
+    }
+    // It has inherited nothing but its pipes.
+    assert_eq!(fs::read_dir(format!("/proc/{worker}/fd")).unwrap().count(), 3);
+    let doctor = user.run(&["doctor"]).out;
+    assert!(doctor.contains("is kept from files and sockets"), "{doctor}");
+}
+
+#[test]
 fn idle_worker_exits_and_is_restarted_on_demand() {
     let user = User::new();
     let (node, _) = user.up_with(&["--set", "ai.idle_seconds=3"]);

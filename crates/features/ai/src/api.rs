@@ -5,7 +5,7 @@ pub use crate::{
     operations::{
         Classified, ClassifyInput, EmbedInput, Embedding, IndexInput, Providers, SearchInput,
     },
-    papers::{FailedPaper, PapersRead, ReadPapersInput},
+    papers::operation::{FailedPaper, PapersRead, ReadPapersInput},
 };
 pub use althing_vdfs::similar::Similar;
 

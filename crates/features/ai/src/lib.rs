@@ -7,7 +7,7 @@
 //!        └──> prompts/ ──> endpoint: a server that the node's owner has set; answer, schema: the checks
 //!                    └───> a member that has an endpoint
 //!
-//!   papers ──> OCR; `vdfs` keeps and searches the words
+//!   papers/ ──> OCR, on a member that runs models; `vdfs` keeps and searches the words
 //! ```
 //!
 //! Nothing here is replicated: two nodes may round an embedding differently, and a language model may answer anything.
@@ -24,6 +24,7 @@ mod papers;
 mod prompts;
 mod settings;
 
+pub use althing_models_wire::Confinement;
 pub use index::{Indexed, Unread};
 pub use labels::{LabelScore, Labelled};
 pub use operations::{Classified, Embedded, Embedding, Providers};
@@ -39,6 +40,7 @@ use althing_protocol::{Error, Result};
 use althing_vdfs::Tree;
 use embeddings::Embeddings;
 use futures::future::BoxFuture;
+use papers::Papers;
 use prompts::Prompts;
 use std::{
     sync::{Arc, Weak},
@@ -53,6 +55,7 @@ pub struct Ai {
     tree: Arc<Tree>,
     runner: Arc<Runner>,
     ocr: Arc<Ocr>,
+    papers: Arc<Papers>,
     embeddings: Arc<Embeddings>,
     prompts: Arc<Prompts>,
 }
@@ -72,11 +75,13 @@ impl Ai {
             program: Program::new(&settings.program, settings.ocr_niceness),
             idle: Duration::from_secs(settings.idle_seconds.into()),
         });
+        let ocr = Ocr::start(&runner);
         Ok(Arc::new(Self {
             node,
             capsules: Arc::clone(capsules),
             tree: Arc::clone(tree),
-            ocr: Ocr::start(&runner),
+            papers: Papers::start(&runner, &ocr, tree),
+            ocr,
             embeddings: Embeddings::start(&runner),
             prompts: Prompts::start(capsules.realm(), outbound, settings.to_endpoint()?),
             runner,
@@ -100,6 +105,7 @@ impl Feature for Ai {
 
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
         self.node.repeat("indexing new files", Runs::OnLeader, &self, index::follow::round);
+        self.node.work("reading papers", Runs::OnLeader, &self.papers, papers::Scheduler::new);
     }
 
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {

@@ -30,5 +30,7 @@ pub const CACHE_BYTES_MAX: usize = 16 << 20;
 pub const INDEX_ENTRIES_MAX: usize = 8;
 /// Maximum pages of one paper that are read for the search.
 pub const PAPER_PAGES_MAX: u32 = 500;
+/// A paper is given up after this many attempts at one page that ended without a result.
+pub const PAGE_ATTEMPTS_MAX: u8 = 5;
 /// Maximum bytes read from a text file or email for indexing.
 pub const INDEX_BYTES_MAX: usize = 64 << 10;

@@ -1,7 +1,7 @@
 //! Fetches mail, connects and disconnects accounts, and shows their states.
 
 use crate::{
-    Fetched, Mail, api,
+    Fetched, Mail, api, imap,
     once::Once,
     parse, scope,
     source::{self, ACCOUNTS, Followed, Source},
@@ -103,6 +103,9 @@ pub struct ConnectInput {
     /// Start afresh. Otherwise, omitted fields keep their values.
     #[serde(default)]
     pub replace: bool,
+    /// Log in and open each folder first, and change nothing if that fails. Otherwise the nodes keep trying.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub verify: bool,
     /// Refuse the change unless the account still has this revision. Empty if it must not exist yet.
     pub revision: Option<String>,
     /// Return the transaction for the client to sign.
@@ -162,7 +165,7 @@ async fn fetch(mail: Arc<Mail>, context: Context, input: FetchInput) -> Result<F
 }
 
 async fn connect(mail: Arc<Mail>, context: Context, input: ConnectInput) -> Result<Concluded> {
-    let (account, sign) = (input.account.clone(), input.sign);
+    let (account, sign, verify) = (input.account.clone(), input.sign, input.verify);
     let name = account.clone();
     let read = mail.node.read(Freshness::Linearizable, move |view| {
         status::check_room(view, &name)?;
@@ -181,6 +184,10 @@ async fn connect(mail: Arc<Mail>, context: Context, input: ConnectInput) -> Resu
     if let Some(former) = &stored {
         scope::check_move(&mail, &context, &account, &former.source, &followed.source).await?;
     }
+    if verify {
+        let tried = Box::pin(try_out(&mail, &followed.source)).await;
+        tried.map_err(|error| error.at(format!("account {account}")))?;
+    }
     let key = source::key(&account)?;
     let change = Change::default().expect(&key, revision).put(&key, encode(&followed)?);
     let path = &followed.source.path;
@@ -195,6 +202,17 @@ async fn connect(mail: Arc<Mail>, context: Context, input: ConnectInput) -> Resu
         writers::dismiss(&mail.node, &context, path).await?;
     }
     concluded
+}
+
+/// Fails with `conflict`, because a client would retry `unavailable`, and take `denied` for its own lack of rights.
+async fn try_out(mail: &Mail, source: &Source) -> Result<()> {
+    let opened = imap::open(&mail.outbound, source, None).await;
+    let mut session = opened.map_err(|fault| Error::conflict(fault.failure.error.message))?;
+    for folder in &source.folders {
+        session.select(folder, false).await.map_err(|error| Error::conflict(error.message))?;
+    }
+    session.close().await;
+    Ok(())
 }
 
 async fn disconnect(

@@ -33,7 +33,7 @@ pub use cache::Cache;
 pub use fetch::Origin;
 pub use operations::operations;
 pub use output::OcrOutput;
-pub use reader::OcrPages;
+pub use reader::{OcrPages, OpenFile};
 pub use runner::Runner;
 pub use service::{Ocr, need};
 pub use worker::{Keeper, Program, Turn};

@@ -19,3 +19,5 @@ pub const QUEUE_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 pub const CACHE_BYTES_MAX: usize = 32 << 20;
 /// The wall-clock limit for one page. A busy machine gives the worker very little CPU time.
 pub const PAGE_WAIT_MAX: Duration = Duration::from_secs(1800);
+/// Reading a page is given up once the machine has less free memory than this.
+pub const FREE_MEMORY_BYTES_MIN: u64 = 32 << 20;

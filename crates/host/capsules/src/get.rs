@@ -126,6 +126,11 @@ impl Found {
         &self.path
     }
 
+    /// The media type, like `image/jpeg`.
+    pub fn content_type(&self) -> &str {
+        &self.record.details.content_type
+    }
+
     /// The paths at which a reader needs `sys/get`.
     pub(crate) fn paths(&self) -> impl Iterator<Item = &String> {
         std::iter::once(&self.path).chain(&self.live)

@@ -53,7 +53,6 @@ pub mod limits;
 mod list;
 mod lossy;
 mod maintenance;
-mod media_type;
 mod metadata;
 mod migration;
 pub mod mount;
@@ -101,7 +100,6 @@ pub use maintenance::{
     Affected, Capacity, Checked, Collected, Drained, Exposure, Health, Holding, Inventory,
     MemberHealth, Presence, Redundancy, Report, State, Warning, incomplete, inventory,
 };
-pub use media_type::sniff;
 pub use path::{FilePath, FolderPath};
 pub use placement::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
 pub use policy::Rule;

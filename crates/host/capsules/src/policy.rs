@@ -29,24 +29,30 @@ pub struct Rule {
     pub inherits: BTreeSet<String>,
 }
 
-/// A rule as stored: `trash` stands next to the policy, not inside it.
+/// A rule as stored. Older nodes reject an unknown field inside the policy, so newer fields stand next to it.
 #[derive(Serialize, Deserialize)]
 struct StoredRule {
     #[serde(flatten)]
     rule: Rule,
     #[serde(skip_serializing_if = "Option::is_none")]
     trash: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    read_papers: Option<bool>,
 }
 
 impl Rule {
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut rule = self.clone();
-        json::encode(&StoredRule { trash: rule.policy.trash.take(), rule })
+        let (trash, read_papers) = (rule.policy.trash.take(), rule.policy.read_papers.take());
+        json::encode(&StoredRule { rule, trash, read_papers })
     }
 
     pub(crate) fn decode(key: &str, value: &[u8]) -> Result<Self> {
-        let StoredRule { mut rule, trash } = json::decode(key, value)?;
+        let StoredRule { mut rule, trash, read_papers } = json::decode(key, value)?;
         rule.policy.trash = trash;
+        rule.policy.read_papers = read_papers;
+        // A rule that is older than this field has not chosen a value for it.
+        rule.inherits.extend(read_papers.is_none().then(|| "read_papers".to_owned()));
         Ok(rule)
     }
 

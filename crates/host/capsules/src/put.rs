@@ -3,12 +3,12 @@
 use crate::{
     Announced, Body, Capsules, Change, Content, FilePath, WHOLE, correction,
     limits::{METADATA_BYTES_MAX, TYPE_BYTES_MAX},
-    media_type::{HEAD_BYTES, sniff},
     placement::Plan,
     record::{Details, Record},
     target::{Site, Target},
 };
 use althing_chunks::{Destination, tasks::timed};
+use althing_media_kinds::Format;
 use althing_operations::Context;
 use althing_protocol::{Cause, Error, Result};
 use althing_realm::now_us;
@@ -59,7 +59,7 @@ impl Attributes {
     pub(crate) fn content_type(&self, path: &str, head: &[u8]) -> String {
         let given = self.content_type.as_deref().filter(|given| !given.is_empty());
         // Most camera raw formats have a TIFF header, so use the extension for those.
-        let seen = sniff(head).map(|(kind, _)| kind).filter(|kind| *kind != "image/tiff");
+        let seen = Format::of(path, head).filter(|it| *it != Format::Tiff).map(Format::media_type);
         let guessed = || mime_guess::from_path(path).first_or_octet_stream().to_string();
         given.or(seen).map_or_else(guessed, str::to_owned)
     }
@@ -75,7 +75,7 @@ pub struct Received {
     /// If transforms ran: the size of their input.
     sent_bytes: Option<u64>,
     plan: Option<Plan>,
-    pub(crate) head: [u8; HEAD_BYTES],
+    pub(crate) head: Arc<[u8]>,
 }
 
 impl Received {
@@ -204,7 +204,7 @@ impl Capsules {
             let output = self.chains.run(&chain, Trigger::OnWrite, input).await?;
             body = output.inspect_ok(move |piece| made.lock().update(piece)).boxed();
         }
-        let head = Arc::new(Mutex::new(io::Cursor::new([0; HEAD_BYTES])));
+        let head = Arc::new(Mutex::new(io::Cursor::new([0; Format::HEAD_BYTES])));
         let seen = Arc::clone(&head);
         let body = body.inspect_ok(move |piece| _ = io::Write::write(&mut *seen.lock(), piece));
         let (content, plan) = self.store_placed(&target, body.boxed()).await?;
@@ -217,7 +217,7 @@ impl Capsules {
             transformed,
             sent_bytes,
             plan,
-            head: *head.lock().get_ref(),
+            head: head.lock().get_ref().as_slice().into(),
         })
     }
 

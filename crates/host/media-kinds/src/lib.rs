@@ -1,6 +1,9 @@
-//! The one table of photo and video formats. The timeline, shared links and the page all use it.
+//! What kind of file is this? The store, mail, the reader of papers, the timeline, shared links and the page all ask here.
 
+mod format;
 pub mod litter;
+
+pub use format::{Format, is_paper, may_be_paper};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -13,7 +13,7 @@ mod page;
 pub use excerpt::Excerpt;
 pub use media::{Capture, CaptureSearch, Thumbnail, ThumbnailSize};
 pub use moment::Moment;
-pub use page::{OcrAttachment, OcrBox, OcrLine, OcrPage, OcrSource, Outline, Sheet};
+pub use page::{Layer, OcrAttachment, OcrBox, OcrLine, OcrPage, OcrSource, Outline, Sheet};
 
 use althing_protocol::Kind;
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ pub const PROGRAM: &str = "althing-models";
 
 /// Handshake line, also printed by `--version`. Bump the number whenever a message or argument changes; nodes reject a
 /// mismatch.
-pub const GREETING: &str = "althing-models, interface 3\n";
+pub const GREETING: &str = "althing-models, interface 4\n";
 
 /// The environment variable for the nice value of OCR and background workers. Default: the lowest priority.
 pub const OCR_NICENESS: &str = "ALTHING_OCR_NICENESS";
@@ -41,6 +41,11 @@ pub enum Request {
         number: u32,
         /// Whether the OCR model is installed in the realm.
         with_model: bool,
+    },
+    /// Reads the text layer of a page of the open file, however little it holds. The result is a [`Layer`].
+    Layer {
+        /// The 1-based page number.
+        number: u32,
     },
     /// Embeds the attached text. Returns a [`Meaning`].
     Embed,
@@ -69,6 +74,16 @@ pub enum MediaRequest {
     TakeoutDate,
     /// Reads the date from an XMP file. Returns a [`Moment`] or `null`.
     XmpDate,
+}
+
+/// The means by which the kernel keeps a worker from files and sockets. The argument `confinement` prints it after the
+/// greeting.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Confinement {
+    /// Landlock refuses files, and on newer kernels TCP.
+    pub landlock: bool,
+    /// A seccomp filter refuses all system calls that a computation does not need.
+    pub seccomp: bool,
 }
 
 /// The kind and the message of an error.

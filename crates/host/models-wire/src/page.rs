@@ -83,3 +83,12 @@ pub struct Sheet {
     /// Text runs in reading order.
     pub lines: Vec<OcrLine>,
 }
+
+/// What a page gives without the model.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Layer {
+    /// Text runs in reading order.
+    pub lines: Vec<OcrLine>,
+    /// Whether they can stand for the page. Otherwise they are missing, garbled, or only the caption of a scan.
+    pub is_whole: bool,
+}

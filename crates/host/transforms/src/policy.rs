@@ -36,6 +36,9 @@ pub struct Policy {
     /// How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trash: Option<String>,
+    /// Whether the nodes read each PDF and TIFF by themselves, so that a search finds its words. Default: `true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub read_papers: Option<bool>,
 }
 
 impl Default for Policy {
@@ -48,6 +51,7 @@ impl Default for Policy {
             require_signature: false,
             placement: None,
             trash: None,
+            read_papers: None,
         }
     }
 }
@@ -134,7 +138,7 @@ impl Default for Resources {
 
 impl Policy {
     /// The names of all fields.
-    pub const FIELDS: [&str; 7] = [
+    pub const FIELDS: [&str; 8] = [
         "transform",
         "compression",
         "encryption",
@@ -142,6 +146,7 @@ impl Policy {
         "require_signature",
         "placement",
         "trash",
+        "read_papers",
     ];
 
     /// The fields that `text` names, if [`parse`](Self::parse) accepts it.

@@ -5,7 +5,7 @@
 //!   PATH/.vdfs/entry                  id, name, type, metadata and embedding, sealed
 //!   PATH/.vdfs/id/UUID                repeats the id, so that deletions in the log include it
 //!   PATH/.vdfs/sidecars/WRITER/NAME   a capsule
-//!   PATH/.vdfs/words                  the words of a paper, sealed
+//!   PATH/.vdfs/words                  the words of its sidecar ocr.txt, sealed
 //! ```
 //!
 //! Only the content key is required. Each change is a single `sys` transaction signed by the caller's key.
@@ -43,14 +43,14 @@ pub mod limits {
     /// Maximum name and metadata text indexed per entry. Entries with more must be read by every search.
     pub const INDEXED_TEXT_BYTES_MAX: usize = 1 << 10;
     /// Maximum size of the distinct words stored for one paper.
-    pub const WORDS_BYTES_MAX: usize = 64 << 10;
+    pub const WORDS_BYTES_MAX: usize = 256 << 10;
     /// Maximum memory for the words of all papers. The words of further papers must be read by every search.
     pub const WORD_INDEX_BYTES_MAX: usize = 128 << 20;
     /// Maximum size of a sidecar from which words are taken.
     pub const TEXT_SIDECAR_BYTES_MAX: usize = 1 << 20;
     /// Maximum size of the text in a search for words.
     pub const SEARCH_TEXT_BYTES_MAX: usize = 1 << 10;
-    /// Maximum sidecars per entry. The words of a paper count as one.
+    /// Maximum sidecars per entry. The words of `ocr.txt` count as one.
     pub const SIDECARS_MAX: usize = althing_capsules::attached::KEYS_MAX - 2;
     /// Maximum entries and folders per page.
     pub const PAGE_ITEMS_MAX: usize = 1_000;

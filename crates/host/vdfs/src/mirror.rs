@@ -3,13 +3,13 @@
 //! They are not stored in the realm, since callers' grants are limited to their own folders. Each is built by a scan on
 //! first use and then updated from the log, so unused indexes cost nothing.
 
-use crate::{changed_paths, owner};
+use crate::owner;
 use althing_capsules::Capsules;
 use althing_context::{Followed, Follower};
 use althing_operations::task::spawn;
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, LogEntry, View, changed_keys, kv};
-use std::{mem, ops::ControlFlow, sync::Arc};
+use althing_realm::{ChangedKey, Freshness, LogEntry, View, blocking_with, changed_keys, kv};
+use std::{collections::BTreeSet, mem, ops::ControlFlow, sync::Arc};
 use tokio::sync::{Mutex, OwnedMappedMutexGuard, OwnedMutexGuard};
 
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
@@ -19,10 +19,13 @@ pub(crate) trait Facts: Default + Send + 'static {
     /// The key prefix of settings that affect many entries. A change there causes a new scan.
     const SETTINGS: Option<&str> = None;
 
+    /// The name of a fact of files that the index depends on.
+    const FILE_FACT: Option<&str> = None;
+
     /// Reindexes `path` from `view`, or removes it if it no longer exists. Blocks.
     fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()>;
 
-    /// Called when a scan reaches `key`, which is `path` itself or is attached to it. Blocks.
+    /// Called when a scan reaches `key`, which is `path` itself, is attached to it, or is its file's fact. Blocks.
     fn meet(&mut self, capsules: &Capsules, view: &View, path: &str, key: &[u8]) -> Result<()> {
         if key == path.as_bytes() { self.note(capsules, view, path) } else { Ok(()) }
     }
@@ -79,6 +82,10 @@ impl<T: Facts> Mirror<T> {
 
 impl<T: Facts> State<T> {
     async fn advance(self, capsules: &Arc<Capsules>, folder: Arc<str>, goal: u64) -> Result<Self> {
+        let view = capsules.realm().view(Freshness::Local).await?;
+        if T::FILE_FACT.is_some() {
+            capsules.catch_up().await?;
+        }
         let log_is_shorter = goal - self.position <= FOLLOWER.entries_max.max(self.scanned);
         if self.position > 0 && log_is_shorter {
             let realm = capsules.realm();
@@ -98,9 +105,7 @@ impl<T: Facts> State<T> {
             // Do not hold two indexes during the scan.
             drop(self);
         }
-        capsules
-            .inspect(Freshness::Local, move |capsules, view| Self::scan(capsules, view, &folder))
-            .await
+        blocking_with(capsules, move |capsules| Self::scan(capsules, &view, &folder)).await
     }
 
     /// Returns `None` if `entries` call for a new scan.
@@ -111,14 +116,17 @@ impl<T: Facts> State<T> {
         folder: &str,
         entries: &[LogEntry],
     ) -> Result<Option<Self>> {
-        if let Some(prefix) = T::SETTINGS {
-            for entry in entries {
-                if changed_keys(entry)?.iter().any(|it| it.key.starts_with(prefix.as_bytes())) {
+        let mut paths = BTreeSet::new();
+        for entry in entries {
+            for ChangedKey { key, .. } in changed_keys(entry)? {
+                if T::SETTINGS.is_some_and(|prefix| key.starts_with(prefix.as_bytes())) {
                     return Ok(None);
                 }
+                paths.extend(owner(&key).map(String::from));
+                paths.extend(Self::paths_with_fact(capsules, &key));
             }
         }
-        for path in changed_paths(entries)?.iter().filter(|path| path.starts_with(folder)) {
+        for path in paths.iter().filter(|path| path.starts_with(folder)) {
             self.facts.note(capsules, view, path)?;
         }
         Ok(Some(self))
@@ -131,8 +139,15 @@ impl<T: Facts> State<T> {
                 state.facts.meet(capsules, view, path, &key)?;
                 state.scanned += u64::from(path.len() == key.len());
             }
+            for path in Self::paths_with_fact(capsules, &key) {
+                state.facts.meet(capsules, view, &path, &key)?;
+            }
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(state)
+    }
+
+    fn paths_with_fact(capsules: &Capsules, key: &[u8]) -> Vec<String> {
+        T::FILE_FACT.map(|name| capsules.paths_with_fact(key, name)).unwrap_or_default()
     }
 }

@@ -7,7 +7,7 @@ use crate::{
     names::{Blocks, Names},
     operations::Reads,
     similar::Vectors,
-    words::Papers,
+    words::{Papers, Reader},
 };
 use althing_capsules::{Capsules, Change, FilePath, mount, need, path};
 use althing_context::Retries;
@@ -15,7 +15,7 @@ use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, kv};
 use std::sync::{
-    Arc,
+    Arc, OnceLock, Weak,
     atomic::{AtomicBool, Ordering},
 };
 use tokio::sync::Mutex;
@@ -30,6 +30,7 @@ pub struct Tree {
     has_names: AtomicBool,
     pub(crate) vectors: Mirror<Vectors>,
     pub(crate) papers: Mirror<Papers>,
+    pub(crate) reader: OnceLock<Weak<dyn Reader>>,
     /// Unread index for the most recently queried folder only, so that callers cannot exhaust memory.
     pub(crate) reads: Mutex<Mirror<Reads>>,
 }
@@ -51,6 +52,7 @@ impl Tree {
             has_names: AtomicBool::new(false),
             vectors: Mirror::of("/"),
             papers: Mirror::of("/"),
+            reader: OnceLock::new(),
             reads: Mutex::new(Mirror::of("/")),
         })
     }

@@ -1,12 +1,13 @@
 //! Extracts XML attachments from a PDF.
 
+use super::text_of;
 use althing_models_wire::{
     OcrAttachment,
     limits::{ATTACHMENTS_BYTES_MAX, ATTACHMENTS_MAX},
 };
 use althing_protocol::{
     Error, Result,
-    charset::{Encoding, UTF_8, WINDOWS_1252, decode, decode_lossy},
+    charset::{Encoding, UTF_8, decode},
 };
 use hayro::hayro_syntax::{
     Pdf,
@@ -69,8 +70,7 @@ fn dictionaries<'a>(parent: &Dict<'a>, key: &str) -> Vec<Dict<'a>> {
 
 fn xml_file<'a>(specification: &Dict<'a>) -> Option<(String, Stream<'a>)> {
     let name = ["UF", "F"].iter().find_map(|key| specification.get::<object::String>(key))?;
-    // PDF's own encoding has the same accented letters as Windows-1252.
-    let name = decode_lossy(name.as_bytes(), WINDOWS_1252).into_owned();
+    let name = text_of(&name);
     let streams = specification.get::<Dict>("EF")?;
     let stream = ["UF", "F"].iter().find_map(|key| streams.get::<Stream>(key))?;
     name.to_ascii_lowercase().ends_with(".xml").then_some((name, stream))
@@ -87,6 +87,7 @@ fn declared_encoding(xml: &[u8]) -> Option<&'static Encoding> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use althing_protocol::charset::WINDOWS_1252;
 
     #[test]
     fn xml_declares_its_encoding() {

@@ -1,20 +1,27 @@
 //! PDF text extraction, rendering and attachments.
 
 mod attachments;
+mod form;
 mod layer;
+mod letter;
 mod rubbish;
+mod run;
 
 pub(crate) use attachments::attachments;
-pub(crate) use layer::text_layer;
+pub(crate) use form::add_form_values;
+pub(crate) use layer::{TextLayer, text_layer};
 
 use crate::pixels::Picture;
-use althing_protocol::{Error, Result};
+use althing_protocol::{
+    Error, Result,
+    charset::{WINDOWS_1252, decode_lossy},
+};
 use hayro::{
     PixmapSettings, RenderCache, RenderSettings,
     hayro_interpret::{InterpreterSettings, InterpreterWarning},
     hayro_syntax::{
         LoadPdfError, Pdf,
-        object::{Array, Stream},
+        object::{self, Array, Stream},
         page::Page,
     },
     kurbo::Size,
@@ -75,6 +82,12 @@ pub(crate) fn page(pdf: &Pdf, number: u32) -> Result<&Page<'_>> {
 pub(crate) fn size(page: &Page<'_>) -> Size {
     let (width, height) = page.render_dimensions();
     Size::new(width.into(), height.into())
+}
+
+/// Decodes a string that is no part of a page's content, such as a name.
+fn text_of(string: &object::String<'_>) -> String {
+    // PDF's own encoding has the same accented letters as Windows-1252.
+    decode_lossy(string.as_bytes(), WINDOWS_1252).into_owned()
 }
 
 pub(crate) fn draw<'a>(page: &'a Page<'a>) -> Result<Drawing> {

@@ -23,7 +23,7 @@ pub struct Diagnosis {
 #[schemars(rename = "DoctorCheck")]
 pub struct Checked {
     /// `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
-    /// `backup` or `house`.
+    /// `backup`, `roles`, `models` or `house`.
     pub check: String,
     /// What the check observed, in a few sentences.
     pub seen: String,

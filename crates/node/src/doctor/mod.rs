@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   running, stopped    collect data from a running node, or from a data directory
-//!   clocks, disk, ports, members, contents, backup, roles    turn that data into findings
+//!   clocks, disk, ports, members, contents, backup, roles, models    turn that data into findings
 //!   last_run            prevents startup after the clock has jumped forward
 //! ```
 //!
@@ -16,6 +16,7 @@ mod diagnosis;
 mod disk;
 pub(crate) mod last_run;
 mod members;
+mod models;
 mod ports;
 mod roles;
 mod running;

@@ -7,6 +7,7 @@ use super::{
     diagnosis::Notes,
     disk::{self, Probe},
     members::{self, Members},
+    models,
     ports::{self, Maker},
     roles,
 };
@@ -198,6 +199,10 @@ impl Doctor {
             ];
             if depth == Depth::Thorough {
                 of_member.push(("roles", roles::check(&self.realm).await?));
+                let runner = self.features.ai.runner();
+                if runner.can_run().await {
+                    of_member.push(("models", models::check(runner.program.confinement().await)));
+                }
             }
         }
         ports::name(&mut ports, &self.features.address);

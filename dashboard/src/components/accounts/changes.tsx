@@ -41,6 +41,7 @@ export function ChangeMailbox({ mailbox: current, login, sharesLogin, close }: M
       account: mailbox.name,
       source: { address, folders },
       revision: mailbox.revision ?? null,
+      verify: true,
     };
     if (await send("action:mail.connect.v1", input)) close();
   };

@@ -56,7 +56,8 @@ export function MailboxForm({ close }: Props) {
     const folders = [folder.trim()].filter((name) => name !== "");
     const path = `${place}mail/${account}`;
     const source = { address, credential: account, folders, path, shared: typed("shared") !== "" };
-    if (await send("action:mail.connect.v1", { account, source, revision: "" })) close();
+    const input = { account, source, revision: "", verify: true };
+    if (await send("action:mail.connect.v1", input)) close();
   };
   return (
     <form class="card" aria-label="New mailbox" onSubmit={submit}>

@@ -42,6 +42,12 @@ export function PolicyWords({ policy, trusted }: Props) {
           <dd>{plain(policy.trash)}</dd>
         </>
       )}
+      {policy.read_papers === false && (
+        <>
+          <dt>Papers</dt>
+          <dd>They are not read for the search.</dd>
+        </>
+      )}
       {policy.require_signature && (
         <>
           <dt>Trust</dt>

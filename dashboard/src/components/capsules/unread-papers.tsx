@@ -1,101 +1,49 @@
-import { useState } from "preact/hooks";
-import { type Skipped, useHasModel } from "../../capsules/find.ts";
-import type { Output, Schemas } from "../../operations.ts";
-import { useSender } from "../../send.ts";
-import { count, number, plain } from "../../words.ts";
-import { Failure } from "../failure.tsx";
+import type { Skipped } from "../../capsules/find.ts";
+import type { Schemas } from "../../operations.ts";
+import { count, plain } from "../../words.ts";
 import { Install } from "../install.tsx";
 
-const READ = "action:vdfs.read_papers.v1";
-const FAILURES_SHOWN_MAX = 5;
+type Cause = keyof Schemas["UnreadCauses"];
 
-type FailedPaper = Schemas["FailedPaper"];
+const CAUSES: Record<Cause, string> = {
+  waiting: "Reading goes on in the background.",
+  model_missing: "Scans require the OCR model, which is a 30 MiB download.",
+  program_missing: "No machine that is switched on has the program for it.",
+  switched_off: "An owner has switched reading off for the folder.",
+};
 
 interface Props {
-  folders: string[];
   skipped: Skipped[];
-  /** Called when reading has ended, also after an error. */
-  onRead: () => void;
+  searchAgain: () => void;
 }
 
-/** Says how many papers a search has skipped, and offers to read them. */
-export function UnreadPapers({ folders, skipped, onRead }: Props) {
-  const unread = skipped.reduce((sum, it) => sum + it.unread, 0);
-  const mayRead = skipped.some((it) => it.may_read);
-  const unreadable = skipped.flatMap((it) => it.unreadable);
-  const { sending, send } = useSender();
-  const [isReading, setIsReading] = useState(false);
-  const [read, setRead] = useState(0);
-  const [failed, setFailed] = useState<FailedPaper[]>([]);
-  const readFolders = async () => {
-    for (const path of folders) {
-      let after: string | null = null;
-      do {
-        const page: Output<typeof READ> | null = await send(READ, { path, after });
-        if (page === null) return;
-        setRead((last) => last + page.read);
-        setFailed((last) => [...last, ...page.failed]);
-        after = page.next ?? null;
-      } while (after !== null);
-    }
-  };
-  const begin = async () => {
-    setRead(0);
-    setFailed([]);
-    setIsReading(true);
-    await readFolders();
-    setIsReading(false);
-    onRead();
-  };
+/** Says which papers a search could not look into, and why. */
+export function UnreadPapers({ skipped, searchAgain }: Props) {
+  const unread = (cause: Cause) =>
+    skipped.reduce((sum, it) => sum + (it.unread_causes?.[cause] ?? 0), 0);
+  const causes = (Object.keys(CAUSES) as Cause[]).filter((cause) => unread(cause) > 0);
+  const faults = skipped.flatMap((it) => Object.entries(it.faults ?? {}));
+  const needsInstall = unread("model_missing") + unread("program_missing") > 0;
   return (
     <div class="unread-papers" aria-live="polite">
-      {isReading && (
-        <p>
-          {number(read)} of {count(unread, "paper")} read. Keep this page open.
+      {causes.map((cause) => (
+        <p key={cause} class="soft">
+          {count(unread(cause), "paper has", "papers have")} not been read yet. {CAUSES[cause]}
         </p>
-      )}
-      {!isReading && unread > 0 && (
-        <p class="soft">
-          {count(unread, "paper has", "papers have")} not been read yet, so there may be more.
-          {!mayRead &&
-            " Ask an owner to have them read, or to grant you node/ocr for your private papers."}
-        </p>
-      )}
-      {mayRead && (
+      ))}
+      {needsInstall && <Install names={["ocr"]} label="Install OCR" />}
+      {(needsInstall || unread("waiting") > 0) && (
         <p>
-          <button type="button" disabled={isReading} onClick={begin}>
-            Read now
+          <button type="button" onClick={searchAgain}>
+            Search again
           </button>
         </p>
       )}
-      {unreadable.length > 0 && (
-        <p class="soft">
-          Papers that cannot be read are not searched, such as {plain(unreadable.join(", "))}.
-        </p>
-      )}
-      <Failure sending={sending} />
-      {failed.length > 0 && <Failures failed={failed} hasUnread={unread > 0} />}
-    </div>
-  );
-}
-
-function Failures({ failed, hasUnread }: { failed: FailedPaper[]; hasUnread: boolean }) {
-  const hasModel = useHasModel("ocr");
-  const others = failed.length - FAILURES_SHOWN_MAX;
-  return (
-    <>
-      {failed.slice(0, FAILURES_SHOWN_MAX).map(({ path, reason }) => (
-        <p key={path} class="problem">
-          {plain(`${path}: ${reason}`)}
+      {faults.map(([path, fault]) => (
+        <p key={path} class="soft">
+          Not fully searched: {plain(`${path}: ${fault}`)}.
         </p>
       ))}
-      {others > 0 && <p class="soft">{count(others, "more paper")} could not be read.</p>}
-      {hasUnread && hasModel === false && (
-        <>
-          <p>Scans require the OCR model, which is a 30 MiB download.</p>
-          <Install names={["ocr"]} label="Install the OCR model" />
-        </>
-      )}
-    </>
+    </div>
   );
 }

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { press, type Shelf } from "../../support/capsules.ts";
+import type { Shelf } from "../../support/capsules.ts";
 import { checkAccess, checkWidth } from "../../support/checks.ts";
 import { find } from "../../support/photos.ts";
+import { until } from "../../support/until.ts";
 
 /** A PDF whose text layer has one line. */
 function pdf(line: string): string {
@@ -20,20 +21,26 @@ trailer << /Root 1 0 R >>
 }
 
 export function papers(shelf: Shelf): void {
-  test("a search offers to read papers, and then finds an invoice by its number", async (t) => {
+  test("a search finds an invoice by its number, and says what it has left out", async (t) => {
     await shelf.put("/papers/0000123.pdf", "damaged");
     await shelf.put("/papers/0000124.pdf", pdf("Invoice ZX-448812"));
     await shelf.put("/papers/0000125.pdf", pdf("Invoice ZX-448813"));
+    const off = { prefix: "/papers/old", policy: { read_papers: false } };
+    await shelf.node.call("action:policy.set.v1", off);
+    await shelf.put("/papers/old/0000001.pdf", pdf("Invoice ZX-448812"));
+    await until("the papers are read", async () => {
+      const input = { path: "/papers", text: "Invoice" };
+      const page = await shelf.node.call("query:vdfs.search_words.v1", input);
+      return (page as { unread: number }).unread === 1;
+    });
     const page = await shelf.open(t, "#/files/papers/", "phone");
     await find(page, "ZX-448812");
     const section = page.getByRole("region", { name: "In papers" });
-    await section.getByText("3 papers have not been read yet").waitFor();
-    await press(page, "Read now");
     await section.getByRole("link", { name: "0000124.pdf" }).waitFor();
-    await section.getByText("such as /papers/0000123.pdf").waitFor();
+    await section.getByText("1 paper has not been read yet. An owner has switched").waitFor();
+    await section.getByText("Not fully searched: /papers/0000123.pdf: is not a JPEG").waitFor();
     assert.equal(await section.getByRole("button").count(), 0);
     assert.equal(await section.locator(".results li").count(), 1);
-    assert.match(await section.locator(".problem").innerText(), /0000123\.pdf/);
     await checkWidth(page, "search in papers");
     await checkAccess(page, "search in papers");
   });

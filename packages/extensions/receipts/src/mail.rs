@@ -18,8 +18,9 @@ const DOCUMENTS_MAX: usize = 20;
 const PHOTO_BYTES_MIN: u64 = 20_000;
 /// If the body is longer than this, inline images are treated as decoration.
 const NOTE_CHARS_MAX: usize = 500;
-/// Extensions of image formats that many email clients send without the right media type.
-const EXTENSIONS: [&str; 4] = [".heic", ".heif", ".tif", ".tiff"];
+/// Parts of the media types of signatures, keys, contact cards and appointments. None of them is a receipt.
+const ACCESSORIES: [&str; 5] =
+    ["pkcs7-signature", "pgp-signature", "pgp-keys", "vcard", "calendar"];
 /// The folder for additional receipts, next to the email.
 const FOLDER: &str = "attachments";
 
@@ -56,6 +57,10 @@ impl Mail<'_> {
         let documents: Vec<_> =
             self.parsed.attachments.iter().filter(|file| is_document(file, has_photos)).collect();
         let mut faults = self.parsed.faults.clone();
+        let passed_over = self.parsed.attachments.iter().filter(|file| is_passed_over(file));
+        faults.extend(passed_over.take(DOCUMENTS_MAX).map(|file| {
+            format!("attachment {}: is no PDF or picture, and was not read", name(&file.name))
+        }));
         let mut purchases = self.purchases(&documents, &mut faults)?;
         // Prefer documents with a labelled total, since terms and price lists contain amounts too.
         if text.is_labelled() || purchases.iter().any(|(_, found)| found.is_labelled()) {
@@ -137,9 +142,21 @@ impl Mail<'_> {
 /// no text.
 fn is_document(file: &MailAttachment, has_photos: bool) -> bool {
     let is_photo = !file.inline || (has_photos && file.size >= PHOTO_BYTES_MIN);
-    let has_ending = |ending: &&str| file.name.to_ascii_lowercase().ends_with(ending);
-    let is_picture = file.content_type.starts_with("image/") || EXTENSIONS.iter().any(has_ending);
-    file.content_type == "application/pdf" || (is_picture && is_photo)
+    is_pdf(file) || (is_picture(file) && is_photo)
+}
+
+/// Returns whether an attachment may hold a receipt, but has a format that cannot be read.
+fn is_passed_over(file: &MailAttachment) -> bool {
+    let is_accessory = ACCESSORIES.iter().any(|part| file.content_type.contains(part));
+    !is_pdf(file) && !is_picture(file) && !is_accessory
+}
+
+fn is_pdf(file: &MailAttachment) -> bool {
+    file.content_type == "application/pdf"
+}
+
+fn is_picture(file: &MailAttachment) -> bool {
+    file.content_type.starts_with("image/")
 }
 
 /// Returns whether both show the same purchase. Many shops attach both an invoice and a receipt, with different

@@ -33,14 +33,23 @@ pub(super) fn difference(before: &Policy, after: &Policy) -> String {
 
 /// Returns one YAML block per setting and transform. Unset settings yield empty strings.
 fn blocks(policy: &Policy) -> Vec<String> {
-    let Policy { transform, compression, encryption, dedupe, require_signature, placement, trash } =
-        policy;
+    let Policy {
+        transform,
+        compression,
+        encryption,
+        dedupe,
+        require_signature,
+        placement,
+        trash,
+        read_papers,
+    } = policy;
     let settings = [
         format!("compression: {}", word(compression)),
         format!("encryption: {}", word(encryption)),
         format!("dedupe: {dedupe}"),
         format!("require_signature: {require_signature}"),
         trash.as_ref().map(|time| format!("trash: {}", quoted(time))).unwrap_or_default(),
+        read_papers.map(|reads| format!("read_papers: {reads}")).unwrap_or_default(),
         placement.as_ref().map(placement_block).unwrap_or_default(),
         format!("transform:{}", if transform.is_empty() { " []" } else { "" }),
     ];

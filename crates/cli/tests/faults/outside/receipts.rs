@@ -82,6 +82,18 @@ fn check_samples(user: &User) {
     shown(user, "news.eml", |receipt| receipt["status"] == "letter");
     assert!(!user.says(&["receipts", "list"]).contains("news.eml"));
     assert!(user.says(&["receipts", "list", "--letters"]).contains("news.eml"));
+    for (name, kind, status) in [
+        ("bill.zip", "application/zip", "incomplete"),
+        ("smime.p7s", "application/pkcs7-signature", "letter"),
+    ] {
+        let mail = format!(
+            "Subject: Hi\nContent-Type: multipart/mixed; boundary=b\n\n--b\n\nSee the file\n--b\n\
+             Content-Type: {kind}; name={name}\n\nbytes\n--b--\n"
+        );
+        put(user, &format!("/receipts/{name}.eml"), mail.as_bytes());
+        let receipt = shown(user, &format!("{name}.eml"), |receipt| receipt["status"] == status);
+        assert_eq!(receipt["needs_review"].to_string().contains(name), status == "incomplete");
+    }
 }
 
 /// Sums the totals per currency, in minor units.

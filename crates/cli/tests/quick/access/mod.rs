@@ -4,6 +4,7 @@ mod issued;
 mod leaks;
 mod links;
 mod moves;
+mod papers;
 mod probe;
 mod roles;
 mod rules;

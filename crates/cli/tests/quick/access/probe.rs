@@ -54,6 +54,25 @@ pub(super) fn picture(number: usize, format: ImageFormat) -> Vec<u8> {
     bytes.into_inner()
 }
 
+/// Returns a PDF that shows `text`.
+pub(super) fn paper(text: &str) -> Vec<u8> {
+    let content = format!("BT /F 10 Tf 20 60 Td ({text}) Tj ET");
+    let font = "<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>";
+    let length = content.len();
+    let pdf = format!(
+        "%PDF-1.7
+1 0 obj << /Type /Catalog /Pages 2 0 R >> endobj
+2 0 obj << /Type /Pages /Count 1 /Kids [3 0 R] /MediaBox [0 0 200 100] >> endobj
+3 0 obj << /Type /Page /Parent 2 0 R /Contents 4 0 R /Resources << /Font << /F {font} >> >> >> endobj
+4 0 obj << /Length {length} >> stream
+{content}
+endstream endobj
+trailer << /Root 1 0 R >>
+%%EOF"
+    );
+    pdf.into()
+}
+
 /// Decodes the marker if `bytes` is a [`picture`], and otherwise converts the bytes to text.
 fn as_text(bytes: &[u8]) -> String {
     let Ok(picture) = image::load_from_memory(bytes) else {

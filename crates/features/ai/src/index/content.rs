@@ -1,7 +1,8 @@
 //! Extracts text from an entry, with the caller's permissions.
 
 use crate::{Ai, limits::INDEX_BYTES_MAX};
-use althing_capsules::{collect, sniff};
+use althing_capsules::collect;
+use althing_media_kinds::Format;
 use althing_ocr::OcrPages;
 use althing_operations::Context;
 use althing_protocol::{Result, text_of};
@@ -24,7 +25,7 @@ pub(super) async fn words(ai: &Ai, context: &Context, entry: &Entry) -> Result<S
     let found = capsules.open(context, &path, false).await?;
     let body = capsules.read(context, &found, 0..INDEX_BYTES_MAX as u64).await?;
     let bytes = collect(&path, body, INDEX_BYTES_MAX).await?;
-    if sniff(&bytes).is_some() {
+    if Format::of(&path, &bytes).is_some() {
         let first_page = OcrPages { first: None, last: Some(1) };
         return Ok(ai.ocr.read_capsule(context, &found, first_page).await?.text);
     }

@@ -16,7 +16,7 @@ const RESULTS_DEFAULT: usize = 10;
 
 pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 4] {
     [
-        papers::operation(ai),
+        papers::operation::read_papers(ai),
         Operation::query(
             api::VDFS_SEARCH_SIMILAR,
             "Finds the indexed entries below a folder that are nearest in meaning to a text.",

@@ -86,7 +86,7 @@ pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
 
 /// Normalises header lines for parsing.
 fn lines_of(head: &[u8], marks_max: usize) -> Vec<u8> {
-    let lines = decode_lossy(&head[..head.len().min(HEAD_BYTES_MAX)], UTF_8);
+    let lines = merge_sections(&decode_lossy(&head[..head.len().min(HEAD_BYTES_MAX)], UTF_8));
     limit_special_chars((merge_encoded_words(lines.trim_end()) + "\n\n").into(), marks_max)
 }
 
@@ -128,6 +128,47 @@ fn begins_inside_a_character(word: &str) -> bool {
     let word = limit_special_chars(word.into(), PART_MARKS_MAX);
     let decoded = HeaderForm::Text.parse(&word);
     decoded.value().as_text().is_some_and(|text| text.starts_with('\u{fffd}'))
+}
+
+/// Joins the encoded sections of a parameter, like `filename*0*=` and `filename*1*=`. The parser decodes each section
+/// separately, although one may end inside a character.
+fn merge_sections(lines: &str) -> String {
+    let mut all = String::new();
+    let mut expected = None;
+    for parameter in lines.split(';') {
+        let section = Section::of(parameter);
+        match &section {
+            Some(Section { name, number, is_quoted, value })
+                if expected == Some((*name, *number, *is_quoted)) =>
+            {
+                let open = all.trim_end();
+                all.truncate(open.strip_suffix('"').unwrap_or(open).len());
+                all += value;
+            }
+            _ => all.extend([";", parameter]),
+        }
+        expected = section.map(|it| (it.name, it.number.saturating_add(1), it.is_quoted));
+    }
+    all.split_off(1)
+}
+
+/// A part of a parameter's value, as in RFC 2231.
+struct Section<'a> {
+    name: &'a str,
+    number: u16,
+    is_quoted: bool,
+    /// Without the opening quote.
+    value: &'a str,
+}
+
+impl<'a> Section<'a> {
+    fn of(parameter: &'a str) -> Option<Self> {
+        let (key, value) = parameter.trim_start().split_once('=')?;
+        let (name, number) = key.strip_suffix('*')?.split_once('*')?;
+        let is_quoted = value.starts_with('"');
+        let value = value.strip_prefix('"').unwrap_or(value);
+        Some(Self { name, number: number.parse().ok()?, is_quoted, value })
+    }
 }
 
 impl Head {

@@ -8,6 +8,7 @@ use super::{
     head::{self, HEAD_BYTES_MAX, Head, Label},
     html, tnef,
 };
+use althing_media_kinds::Format;
 use althing_protocol::{charset::Encoding, text_of};
 use std::borrow::Cow;
 
@@ -20,6 +21,7 @@ pub(super) const TEXT_BYTES_MAX: usize = 512 << 10;
 /// Limit on the total decoded size of attached messages and `winmail.dat`, which are held in memory for parsing.
 pub(super) const UNPACKED_BYTES_MAX: usize = 128 << 20;
 const FAULTS_MAX: usize = 20;
+const ANY_TYPE: &str = "application/octet-stream";
 const OUTLOOK_MSG: &[u8] = b"\xD0\xCF\x11\xE0";
 
 #[derive(Default)]
@@ -218,11 +220,15 @@ impl Walk {
     }
 
     fn file(&mut self, label: Label, bytes: Vec<u8>) {
-        let (seen, ending) = althing_capsules::sniff(&bytes).unzip();
-        let content_type = seen.map(String::from).or(label.content_type);
+        let name = label.name.as_deref().unwrap_or_default();
+        let seen = Format::of(name, &bytes);
+        let declared = label.content_type.as_deref().filter(|declared| *declared != ANY_TYPE);
+        let named = Format::of_name(name).map(Format::media_type);
+        let content_type = seen.map(Format::media_type).or(declared).or(named).unwrap_or(ANY_TYPE);
+        let ending = seen.map_or("", Format::ending);
         self.files.push(File {
-            name: label.name.unwrap_or_else(|| format!("attachment{}", ending.unwrap_or(""))),
-            content_type: content_type.unwrap_or_else(|| "application/octet-stream".into()),
+            content_type: content_type.into(),
+            name: label.name.unwrap_or_else(|| format!("attachment{ending}")),
             is_inline: label.is_inline || (label.content_id.is_some() && !label.is_attached),
             content_id: label.content_id,
             bytes,

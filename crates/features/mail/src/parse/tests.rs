@@ -236,6 +236,31 @@ fn special_characters_per_header_are_limited() {
 }
 
 #[test]
+fn a_name_may_be_split_inside_a_letter() {
+    for sections in [
+        "filename*0*=utf-8''Rechnung%20M%C3;\r\n filename*1*=%A4rz.txt",
+        "filename*0*=\"utf-8''Rechnung%20M%C3\" ; filename*1*=\"%A4r\"; filename*2=z.txt",
+    ] {
+        let part = file(&format!("Content-Disposition: attachment;\r\n {sections}"), b"text");
+        assert_eq!(names(&read(mixed(&[part]))), ["Rechnung März.txt"], "{sections}");
+    }
+}
+
+#[test]
+fn a_file_has_the_type_of_its_content_or_else_of_its_label_or_name() {
+    let late = [b"TEXTmdos\0\x01 ", PDF].concat();
+    for (label, bytes, expected) in [
+        ("application/octet-stream; name=invoice.pdf", &late[..], "application/pdf"),
+        ("text/plain; name=invoice", &late, "application/pdf"),
+        ("application/x-tar; name=papers.tar", &late, "application/x-tar"),
+        ("application/octet-stream; name=invoice.PDF", b"damaged", "application/pdf"),
+    ] {
+        let message = read(mixed(&[file(&format!("Content-Type: {label}"), bytes)]));
+        assert_eq!(message.files[0].content_type, expected, "{label}");
+    }
+}
+
+#[test]
 fn file_name_cannot_escape_its_folder() {
     let long = format!("{}.pdf", "é".repeat(300));
     let message = read(mixed(&["../../.vdfs", "..", "a\u{202e}b", &long].map(pdf)));

@@ -3,20 +3,24 @@
 use super::process::Worker;
 use crate::{
     Runner,
-    limits::PAGE_WAIT_MAX,
+    limits::{FREE_MEMORY_BYTES_MIN, PAGE_WAIT_MAX},
     model::{EMBEDDINGS, Model, OCR},
     queue::Place,
 };
 use althing_capsules::Capsules;
 use althing_models_wire::{MediaRequest, PROGRAM, Request};
+use althing_operations::memory::Memory;
 use althing_protocol::{Error, Hash, Kind, Result};
 use bytes::Bytes;
-use std::{slice, sync::Arc};
+use std::{slice, sync::Arc, time::Duration};
 use tokio::{
     sync::{Mutex, OwnedMutexGuard},
     task::JoinSet,
     time::{sleep, timeout},
 };
+
+/// A small board cannot fill [`FREE_MEMORY_BYTES_MIN`] in this time.
+const MEMORY_POLL: Duration = Duration::from_millis(20);
 
 /// A file in the queue.
 pub(crate) struct File {
@@ -93,18 +97,26 @@ impl Turn {
     }
 
     pub(crate) async fn read(&mut self, file: Arc<File>, request: Request) -> Result<Bytes> {
-        self.with_worker(async |kept, Keeper { runner, .. }| {
-            let Request::Page { with_model, .. } = request else { return kept.open(&file).await };
+        let read = self.with_worker(async |kept, Keeper { runner, .. }| {
+            if request == Request::Open {
+                return kept.open(&file).await;
+            }
             if kept.open != Some(file.hash) {
                 kept.open(&file).await?;
             }
-            if with_model {
+            if matches!(request, Request::Page { with_model: true, .. }) {
                 kept.load(&runner.capsules, &OCR).await?;
             }
             let named = |it: Error| if it.kind == Kind::Conflict { OCR.missing() } else { it };
             kept.worker.ask(request, &[]).await.map_err(named)
-        })
-        .await
+        });
+        // Dropping the work kills the worker, before the kernel would have to kill anything.
+        tokio::select! {
+            result = read => result,
+            () = memory_runs_out() => Err(Error::unavailable(
+                "needs more memory than the machine has free; close other programs, or run the models on another member",
+            )),
+        }
     }
 
     async fn with_worker(
@@ -142,6 +154,15 @@ impl Turn {
             }
         });
         *self.slot = Some(kept);
+    }
+}
+
+async fn memory_runs_out() {
+    loop {
+        sleep(MEMORY_POLL).await;
+        if Memory::now().is_some_and(|memory| memory.free_bytes < FREE_MEMORY_BYTES_MIN) {
+            return;
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Locates the `althing-models` executable and checks that its version is compatible.
 
-use althing_models_wire::{GREETING, OCR_NICENESS, PROGRAM};
+use althing_models_wire::{Confinement, GREETING, OCR_NICENESS, PROGRAM};
 use althing_protocol::{Cause, Error, Result};
 use std::{
     env::{self, consts::ARCH},
@@ -52,6 +52,16 @@ impl Program {
             *checked = identity;
         }
         Ok(path)
+    }
+
+    /// Has a worker confine itself, and returns what the kernel has granted.
+    ///
+    /// # Errors
+    /// Returns a description of the problem, such as "is missing".
+    pub async fn confinement(&self) -> Result<Confinement, String> {
+        let ended = timeout(GREETING_WAIT, self.start("confinement").await?.wait_with_output());
+        let output = ended.await.map_err(|late| fault(late.into()))?.map_err(fault)?;
+        serde_json::from_slice(&output.stdout).map_err(|error| fault(error.into()))
     }
 
     pub(crate) async fn exists(&self) -> bool {

@@ -3,7 +3,7 @@
 //! Facts are keyed by capsule UUID rather than path, so they survive copying, moving and trashing, and nodes need no
 //! grant in private folders. This module does not check grants.
 
-use crate::{Body, Capsules, Change, Found, path, records::Records};
+use crate::{Body, Capsules, Change, Found, WHOLE, path, records::Records};
 use althing_keys::Keys;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, blocking_with, kv};
@@ -58,6 +58,16 @@ impl Found {
         FileFacts { view, keys: &self.keys, id: self.record.details.id, path: &self.path }
     }
 
+    /// Returns a variant of the fact `name` for what the `on-read` transforms of this path make of the file.
+    pub fn name_for_result(&self, name: &str) -> String {
+        self.result.map_or_else(|| name.to_owned(), |result| format!("{name}-{result}"))
+    }
+
+    /// Whether the policy lets the nodes read this file's words by themselves.
+    pub fn is_read_automatically(&self) -> bool {
+        self.rule.policy.read_papers != Some(false)
+    }
+
     /// Builds a change that stores an extracted metadata value, for [`Capsules::commit_as_node`].
     pub fn note_fact(&self, name: &str, value: &[u8]) -> Result<Change> {
         let key = self.fact_key(name);
@@ -90,6 +100,26 @@ impl Capsules {
     /// Reads `range` of the original for metadata extraction. The bytes must not be exposed to clients.
     pub fn read_as_node(&self, found: &Found, range: Range<u64>) -> Body {
         found.original(&self.store, range)
+    }
+
+    /// Reads what the `on-read` transforms make of the file, for facts that every reader may learn.
+    pub async fn read_result_as_node(&self, found: &Found) -> Result<Body> {
+        self.results.bytes(found, WHOLE).await
+    }
+
+    /// Brings the paths that this module lists up to date with the node's state.
+    pub async fn catch_up(&self) -> Result<()> {
+        self.records.catch_up(Freshness::Local).await
+    }
+
+    /// The paths of the file that has the fact `name`, or a variant of it, at `key`. Blocks.
+    pub fn paths_with_fact(&self, key: &[u8], name: &str) -> Vec<String> {
+        let fact = str::from_utf8(key).ok().and_then(split_fact_key);
+        let Some((id, _)) = fact.filter(|(_, own)| own.split('-').next() == Some(name)) else {
+            return Vec::new();
+        };
+        let paths = self.records.index().paths_of(id);
+        paths.iter().filter(|path| !path::is_reserved(path)).map(|path| path.to_string()).collect()
     }
 
     /// Whether a file at another path shares the facts of `found`. Blocks.

@@ -1,9 +1,11 @@
 //! The in-memory index of words. It only yields candidates, which the caller must authorise and verify.
 
-use super::{Words, is_paper};
+use super::{
+    reading::FACT,
+    state::{Gap, State},
+};
 use crate::{
     Tree,
-    entry::Loaded,
     limits::WORD_INDEX_BYTES_MAX,
     mirror::Facts,
     names::{Blocks, Text, TextIndex},
@@ -12,41 +14,18 @@ use althing_capsules::{
     Capsules,
     attached::{self, WORDS},
 };
+use althing_media_kinds::may_be_paper;
 use althing_operations::memory;
 use althing_protocol::{Result, capsules::POLICIES};
-use althing_realm::{Freshness, View, blocking, kv};
+use althing_realm::{Freshness, View, blocking};
 use std::sync::Arc;
-
-/// What is known about the words at a path.
-pub(super) enum State {
-    Read(Words),
-    Unread,
-    Unreadable,
-    /// There is no file to read.
-    Absent,
-}
-
-impl State {
-    /// A damaged entry counts as unread, so that it fails an attempt to read it rather than every search. Blocks.
-    pub(super) fn at(capsules: &Capsules, view: &View, path: &str) -> Self {
-        let entry = match Loaded::at(capsules, view, path) {
-            Ok(Some(entry)) => entry,
-            Ok(None) => return Self::Absent,
-            Err(_) => return Self::Unread,
-        };
-        match Words::read(capsules, view, &entry) {
-            Ok(Some(words)) if words.is_unreadable => Self::Unreadable,
-            Ok(Some(words)) => Self::Read(words),
-            _ if entry.capsule.is_some() => Self::Unread,
-            _ => Self::Absent,
-        }
-    }
-}
 
 pub(crate) struct Papers {
     read: TextIndex,
-    /// Paths without text.
+    /// These hold paths without text. `scans` and `switched_off` are parts of `unread`.
     unread: TextIndex,
+    scans: TextIndex,
+    switched_off: TextIndex,
     unreadable: TextIndex,
     /// Once `read` has this size, it takes only paths, and each search reads their words from the state.
     bytes_max: usize,
@@ -56,6 +35,8 @@ pub(crate) struct Papers {
 pub(super) struct Snapshot {
     pub(super) read: Arc<Blocks>,
     pub(super) unread: Arc<Blocks>,
+    pub(super) scans: Arc<Blocks>,
+    pub(super) switched_off: Arc<Blocks>,
     pub(super) unreadable: Arc<Blocks>,
 }
 
@@ -64,6 +45,8 @@ impl Default for Papers {
         Self {
             read: TextIndex::default(),
             unread: TextIndex::default(),
+            scans: TextIndex::default(),
+            switched_off: TextIndex::default(),
             unreadable: TextIndex::default(),
             bytes_max: memory::share(WORD_INDEX_BYTES_MAX),
         }
@@ -72,15 +55,21 @@ impl Default for Papers {
 
 impl Papers {
     fn set(&mut self, path: &str, state: State) -> Result<()> {
-        if is_paper(path) {
-            let no_text = || Text::Folded(String::new());
-            self.unread.set(path, matches!(state, State::Unread).then(no_text))?;
-            self.unreadable.set(path, matches!(state, State::Unreadable).then(no_text))?;
+        if may_be_paper(path) {
+            for (index, has_path) in [
+                (&mut self.unread, state.is_unread()),
+                (&mut self.scans, state.gap == Some(Gap::Scans)),
+                (&mut self.switched_off, state.gap == Some(Gap::SwitchedOff)),
+                (&mut self.unreadable, matches!(state.gap, Some(Gap::Fault(_)))),
+            ] {
+                index
+                    .set(path, (state.is_paper && has_path).then(|| Text::Folded(String::new())))?;
+            }
         }
-        let text = match state {
-            State::Read(_) if self.read.bytes() >= self.bytes_max => Some(Text::Unknown),
-            State::Read(words) => Some(Text::Folded(words.words)),
-            State::Unread | State::Unreadable | State::Absent => None,
+        let text = match state.words {
+            words if words.is_empty() => None,
+            _ if self.read.bytes() >= self.bytes_max => Some(Text::Unknown),
+            words => Some(Text::Folded(words)),
         };
         self.read.set(path, text)
     }
@@ -89,20 +78,23 @@ impl Papers {
 impl Facts for Papers {
     /// A policy determines the `hash` of each file below it, and thus whether its words are current.
     const SETTINGS: Option<&str> = Some(POLICIES);
+    const FILE_FACT: Option<&str> = Some(FACT);
 
     fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()> {
-        let is_relevant = is_paper(path) || kv::revision(view, &attached::key(path, WORDS))? > 0;
-        self.set(path, if is_relevant { State::at(capsules, view, path) } else { State::Absent })
+        self.set(path, State::at(capsules, view, path))
     }
 
-    /// Skips photos and values without any lookup, unless the scan reaches their words.
+    /// Skips photos without any lookup, unless the scan reaches their words.
     fn meet(&mut self, capsules: &Capsules, view: &View, path: &str, key: &[u8]) -> Result<()> {
-        let is_due = if key == path.as_bytes() {
-            is_paper(path)
+        let is_due = if may_be_paper(path) {
+            key == path.as_bytes()
         } else {
-            !is_paper(path) && key == attached::key(path, WORDS).as_bytes()
+            key == attached::key(path, WORDS).as_bytes() || !key.starts_with(path.as_bytes())
         };
-        if is_due { self.note(capsules, view, path) } else { Ok(()) }
+        let state = is_due.then(|| State::at(capsules, view, path));
+        // A scan starts empty, so it has nothing to remove.
+        let state = state.filter(|it| it.is_paper || !it.words.is_empty());
+        state.map_or(Ok(()), |state| self.set(path, state))
     }
 }
 
@@ -114,6 +106,8 @@ impl Tree {
             Ok(Snapshot {
                 read: papers.read.snapshot()?,
                 unread: papers.unread.snapshot()?,
+                scans: papers.scans.snapshot()?,
+                switched_off: papers.switched_off.snapshot()?,
                 unreadable: papers.unreadable.snapshot()?,
             })
         })
@@ -132,9 +126,8 @@ mod tests {
         let word = |number: u32| Hash::of(&number.to_le_bytes()).to_string();
         let path = |number: u32| format!("/{number}.pdf");
         for number in 0..100 {
-            let mut words = Words::of(String::new());
-            (0..20).for_each(|at| words.add(&word(100 * at + number)));
-            papers.set(&path(number), State::Read(words)).unwrap();
+            let words = (0..20).map(|at| word(100 * at + number) + " ").collect();
+            papers.set(&path(number), State { words, ..State::default() }).unwrap();
             papers.read.snapshot().unwrap();
         }
         assert!(papers.read.bytes() < 23_000, "{}", papers.read.bytes());
@@ -142,7 +135,7 @@ mod tests {
         for number in 0..100 {
             let mut candidates = blocks.candidates("/", "", &[word(number)]);
             assert!(candidates.any(|it| it.unwrap() == path(number)), "{number}");
-            papers.set(&path(number), State::Absent).unwrap();
+            papers.set(&path(number), State::default()).unwrap();
         }
         papers.read.snapshot().unwrap();
         assert_eq!(papers.read.bytes(), 0);

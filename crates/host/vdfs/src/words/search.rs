@@ -1,6 +1,10 @@
 //! Finds the entries that contain given words.
 
-use super::{Words, split};
+use super::{
+    index::Snapshot,
+    list::split,
+    state::{Gap, State},
+};
 use crate::{
     Entry, Tree,
     entry::Loaded,
@@ -16,9 +20,14 @@ use althing_realm::{
     Freshness, View,
     access::{Clearance, ReadCheck, Visible},
 };
+use futures::future::BoxFuture;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
+use std::{
+    collections::BTreeMap,
+    mem,
+    sync::{Arc, Weak},
+};
 
 const UNREADABLE_SHOWN_MAX: usize = 5;
 
@@ -42,19 +51,57 @@ pub struct WordsInput {
 pub struct WordMatches {
     /// The entries that the caller may read, sorted by path.
     pub entries: Visible<Entry>,
-    /// The number of PDFs and TIFFs in the whole folder that were not searched, because their current content is
-    /// unread. `action:vdfs.read_papers.v1` reads them.
+    /// The number of PDFs and TIFFs in the whole folder whose current content is not read yet, or only in part.
     pub unread: u64,
-    /// Whether the caller has the grants to read one of the unread papers: `node/ocr`, and `sys/put` at its path.
+    /// The unread papers by cause.
+    #[serde(default)]
+    pub unread_causes: UnreadCauses,
+    /// Whether the caller may have one of the unread papers read at once, with `action:vdfs.read_papers.v1`.
     pub may_read: bool,
-    /// The first 5 papers in the whole folder that OCR has rejected, for example as damaged. They are not in `unread`.
+    /// The first 5 papers in the whole folder that cannot be read to the end. They are not in `unread`.
     pub unreadable: Visible<String>,
+    /// The reason and the remedy for each path in `unreadable`.
+    #[serde(default)]
+    pub faults: BTreeMap<String, String>,
     /// The `after` value for the next page, if there is one. A short or empty page may have one, too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
 
+/// Why papers are unread. Each counts once.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct UnreadCauses {
+    /// The nodes will read these by themselves.
+    pub waiting: u64,
+    /// These have scanned pages, and the OCR model is not installed.
+    pub model_missing: u64,
+    /// No member that is up runs `althing-models`.
+    pub program_missing: u64,
+    /// The policy of their folder says `read_papers: false`.
+    pub switched_off: u64,
+}
+
+/// The feature that reads papers.
+pub trait Reader: Send + Sync {
+    /// Says what the realm can read at present.
+    fn readiness(&self) -> BoxFuture<'_, Result<Readiness>>;
+}
+
+/// What reading papers depends on.
+#[derive(Clone, Copy, Default)]
+pub struct Readiness {
+    /// Whether a member runs `althing-models`.
+    pub has_program: bool,
+    /// Whether the OCR model is installed.
+    pub has_model: bool,
+}
+
 impl Tree {
+    /// Lets searches say why papers are unread.
+    pub fn attach_reader(&self, reader: Weak<dyn Reader>) {
+        self.reader.get_or_init(|| reader);
+    }
+
     pub(crate) async fn search_words(
         self: Arc<Self>,
         context: Context,
@@ -71,11 +118,29 @@ impl Tree {
             let list = ReadCheck::of(capsules.realm(), &context, need("list", &folder))?;
             let search = Search { context, folder, wanted, after, limit, get, list };
             let mut page = search.page(capsules, view, &papers.read)?;
-            search.add_unread(&mut page, &papers.unread)?;
-            search.add_unreadable(&mut page, &papers.unreadable)?;
+            search.add_unread(&mut page, &papers)?;
+            search.add_unreadable(capsules, view, &mut page, &papers.unreadable)?;
             Ok(page)
         });
-        matches.await
+        let mut page = matches.await?;
+        self.correct_causes(&mut page.unread_causes).await?;
+        Ok(page)
+    }
+
+    /// The index knows which papers need the model, but not what the realm lacks.
+    async fn correct_causes(&self, causes: &mut UnreadCauses) -> Result<()> {
+        let reader = self.reader.get().and_then(Weak::upgrade);
+        let readiness = match reader.filter(|_| causes.waiting + causes.model_missing > 0) {
+            Some(reader) => reader.readiness().await?,
+            None => Readiness::default(),
+        };
+        if readiness.has_model {
+            causes.waiting += mem::take(&mut causes.model_missing);
+        }
+        if !readiness.has_program {
+            causes.program_missing = mem::take(&mut causes.waiting);
+        }
+        Ok(())
     }
 }
 
@@ -104,23 +169,37 @@ impl Search {
         self.get.present(path).and(self.list.present(path))
     }
 
-    fn add_unread(&self, page: &mut WordMatches, index: &Blocks) -> Result<()> {
-        let may = |grant: RequiredGrant| self.context.may(&grant);
-        let may_use_ocr = may(RequiredGrant::new("node", "ocr"));
-        for path in index.candidates(&self.folder, "", &[]) {
-            let path = path?;
-            if self.clear(&path).is_some() {
-                page.unread += 1;
-                page.may_read = page.may_read || (may_use_ocr && may(need("put", &path)));
-            }
-        }
+    /// The paths of `index` in the folder that the caller may know of.
+    fn visible(&self, index: &Blocks) -> Result<Vec<String>> {
+        let paths = index.candidates(&self.folder, "", &[]);
+        paths.filter(|path| !path.as_ref().is_ok_and(|path| self.clear(path).is_none())).collect()
+    }
+
+    fn add_unread(&self, page: &mut WordMatches, papers: &Snapshot) -> Result<()> {
+        let unread = self.visible(&papers.unread)?;
+        page.unread = unread.len() as u64;
+        page.may_read = self.context.may(&RequiredGrant::new("node", "ocr"))
+            && unread.iter().any(|path| self.context.may(&need("put", path)));
+        let causes = &mut page.unread_causes;
+        causes.model_missing = self.visible(&papers.scans)?.len() as u64;
+        causes.switched_off = self.visible(&papers.switched_off)?.len() as u64;
+        causes.waiting = page.unread - causes.model_missing - causes.switched_off;
         Ok(())
     }
 
-    fn add_unreadable(&self, page: &mut WordMatches, index: &Blocks) -> Result<()> {
+    /// Blocks.
+    fn add_unreadable(
+        &self,
+        capsules: &Capsules,
+        view: &View,
+        page: &mut WordMatches,
+        index: &Blocks,
+    ) -> Result<()> {
         for path in index.candidates(&self.folder, "", &[]) {
             let path = path?;
             let Some(clearance) = self.clear(&path) else { continue };
+            let Some(Gap::Fault(fault)) = State::at(capsules, view, &path).gap else { continue };
+            page.faults.insert(path.clone(), fault);
             page.unreadable.push(clearance, path);
             if page.unreadable.len() == UNREADABLE_SHOWN_MAX {
                 break;
@@ -140,8 +219,11 @@ impl Search {
             // Hidden and outdated candidates must not affect where a page ends, or `next` would reveal their words.
             let Some(clearance) = self.clear(&path) else { continue };
             let Some(entry) = Loaded::at(capsules, view, &path)? else { continue };
-            let Some(words) = Words::read(capsules, view, &entry)? else { continue };
-            let is_match = words.contains_all(&self.wanted);
+            let State { words, .. } = State::of(capsules, view, &entry)?;
+            if words.is_empty() {
+                continue;
+            }
+            let is_match = self.wanted.iter().all(|word| words.contains(word));
             let is_full = page.entries.len() == self.limit || bytes > PAGE_BYTES_MAX;
             if (is_match && is_full) || looks == PAGE_LOOKS_MAX {
                 return Ok(WordMatches { next: last, ..page });

@@ -6,7 +6,7 @@ use althing_test_host::{OWNER, TestHost, TestNode, context, key, refused};
 use althing_vdfs::{
     Tree,
     limits::{SEARCH_TEXT_BYTES_MAX, SIDECARS_MAX, TEXT_SIDECAR_BYTES_MAX},
-    words::{WordMatches, Words},
+    words::{Reading, WordMatches, Words},
 };
 use serde_json::{Value, json};
 
@@ -14,6 +14,14 @@ const SEARCH: &str = "query:vdfs.search_words.v1";
 const WRITE: &str = "action:vdfs.write_sidecar.v1";
 const MOVE: &str = "action:vdfs.move_entry.v1";
 const READER: u8 = 2;
+
+async fn members(count: u8) -> Vec<TestNode> {
+    let nodes = TestHost::new(Vec::new()).with_capsules().cluster(count).await;
+    for node in &nodes {
+        node.offer(&Tree::new(&node.storing_capsules().await), althing_vdfs::operations);
+    }
+    nodes
+}
 
 async fn add(node: &TestNode, path: &str, text: &str) {
     node.call(CREATE, json!({"path": path, "data": path})).await;
@@ -68,10 +76,7 @@ async fn a_paper_matches_if_it_contains_every_word() {
 
 #[tokio::test]
 async fn every_member_finds_the_words() {
-    let nodes = TestHost::new(Vec::new()).with_capsules().cluster(3).await;
-    for node in &nodes {
-        node.offer(&Tree::new(&node.storing_capsules().await), althing_vdfs::operations);
-    }
+    let nodes = members(3).await;
     // This member follows the log, and the others scan the state.
     assert_eq!(found(&nodes[2], "rent").await, "");
     add(&nodes[1], "/a.pdf", "rent").await;
@@ -101,14 +106,28 @@ async fn matches_cursors_and_counts_cover_only_readable_files() {
 }
 
 #[tokio::test]
-async fn words_of_other_content_are_not_stored() {
-    let node = alone().await;
-    add(&node, "/a.pdf", "rent").await;
-    let tree = Tree::new(&node.capsules());
-    let late = Words::of("the hash of an earlier version".into());
-    let stored = tree.set_words(&context(&node.realm, OWNER), "/a.pdf", &late).await;
-    assert_eq!(stored.unwrap_err().kind, Kind::Conflict);
-    assert_eq!(found(&node, "rent").await, "/a.pdf");
+async fn a_reading_counts_for_its_content_and_for_each_copy() {
+    let nodes = members(2).await;
+    let node = &nodes[0];
+    let capsules = node.capsules();
+    let note = async |path: &str, content: Option<&str>, text: &str| {
+        let file = capsules.open(&context(&node.realm, OWNER), path, false).await.unwrap();
+        let mut words = Words::of(content.map_or_else(|| file.version(), String::from));
+        words.add(text);
+        let reading = Reading { next: None, ..Reading::after(words) };
+        capsules.commit_as_node(reading.note(&file).unwrap()).await.unwrap();
+    };
+    add(node, "/a.pdf", "").await;
+    add(node, "/b.jpg", "water").await;
+    note("/a.pdf", Some("the hash of other content"), "rent").await;
+    assert_eq!(found(node, "rent").await, "unread=1");
+    note("/a.pdf", None, "rent").await;
+    note("/b.jpg", None, "rent").await;
+    node.call("action:capsule.copy.v1", json!({"from": "/b.jpg", "to": "/c.jpg"})).await;
+    assert_eq!(found(node, "rent").await, "/a.pdf /b.jpg /c.jpg");
+    assert_eq!(found(node, "rent water").await, "/b.jpg");
+    // This member scans the state, while the first has followed the log.
+    assert_eq!(found(&nodes[1], "rent").await, "/a.pdf /b.jpg /c.jpg");
 }
 
 #[tokio::test]

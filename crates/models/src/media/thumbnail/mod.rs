@@ -7,6 +7,7 @@ mod raw;
 mod tests;
 
 use crate::{document::Document, pdf, pixels::Picture};
+use althing_media_kinds::Format;
 use althing_models_wire::{Thumbnail, ThumbnailSize};
 use althing_protocol::{Error, Result};
 use data_encoding::BASE64;
@@ -30,9 +31,9 @@ const PROFILE_BYTES_MAX: usize = 64 << 10;
 
 pub(crate) fn thumbnail(file: Vec<u8>, size: ThumbnailSize, page: u32) -> Result<Thumbnail> {
     let profile = colour_profile(&file);
-    let document = match image::guess_format(&file) {
-        Ok(ImageFormat::Jpeg) => Document::Picture(jpeg::decode(&file, size)?),
-        _ if heic_rs::ftyp::parse(&file).is_ok() => Document::Picture(heic::decode(&file, size)?),
+    let document = match Format::of("", &file) {
+        Some(Format::Jpeg) => Document::Picture(jpeg::decode(&file, size)?),
+        Some(Format::Heic | Format::Heif) => Document::Picture(heic::decode(&file, size)?),
         _ => Document::open(file)?,
     };
     let page_count = match &document {

@@ -190,6 +190,9 @@ impl Run {
         self.plant_in(self.rules.private.last().copied().unwrap());
         self.hide_photos(hiding);
         self.reuse_names(sharing);
+        for folder in [self.rules.private.first().copied().unwrap(), OPEN] {
+            self.plant_paper(folder);
+        }
         self.automate();
         // A new device has the history of its person.
         self.add_devices(ELDER);

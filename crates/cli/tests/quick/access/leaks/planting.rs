@@ -3,10 +3,11 @@
 use super::{Planted, Run, SCALES, State, marker};
 use crate::access::{
     now_us,
-    probe::{AUTOMATION, embedding, picture},
+    probe::{AUTOMATION, SEARCH_WORDS, embedding, paper, picture},
     reading,
 };
 use althing_capsules::path::decomposed;
+use althing_harness::until;
 use data_encoding::BASE64;
 use image::ImageFormat;
 use rand::RngExt;
@@ -103,6 +104,18 @@ impl Run {
         }
         let entries = json!([{"entry": path, "embedding": embedding()}]);
         self.home.call("action:vdfs.set_embeddings.v1", json!({"entries": entries}));
+    }
+
+    /// Stores a marked PDF, and waits until the nodes have read it.
+    pub(super) fn plant_paper(&mut self, folder: &str) {
+        let path = self.new_path(folder);
+        let number = self.mark(&path);
+        fs::write(self.home.user.path("file"), paper(&marker(number))).unwrap();
+        self.does(format!("file put file {path}"));
+        self.words.push(number);
+        let search = json!({"path": folder, "text": marker(number)});
+        let hit = || self.home.call(SEARCH_WORDS, search.clone())["entries"][0].is_object();
+        until("the words of the paper", || hit().then_some(()));
     }
 
     /// Creates an automation that includes the name and unit of a private reading.

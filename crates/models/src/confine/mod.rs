@@ -1,6 +1,9 @@
-//! Kernel-enforced resource limits for the worker process.
+//! What the kernel allows the worker process: limited resources, and no file or socket.
 
-use althing_models_wire::{OCR_NICENESS, limits::WORKER_BYTES_MAX};
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
+mod linux;
+
+use althing_models_wire::{Confinement, OCR_NICENESS, limits::WORKER_BYTES_MAX};
 use rustix::{
     process::{Resource, Rlimit, getpriority_process, getrlimit, setpriority_process, setrlimit},
     time::{ClockId, clock_gettime},
@@ -17,7 +20,9 @@ pub(super) fn yield_to_others() -> io::Result<()> {
     Ok(setpriority_process(None, niceness)?)
 }
 
-pub(super) fn confine() -> io::Result<()> {
+/// Call before spawning threads, which inherit the restrictions. Files and models arrive on stdin, so nothing needs
+/// to be opened afterwards.
+pub(super) fn confine() -> io::Result<Confinement> {
     // Disable core dumps, which could write private file contents to disk.
     limit(Resource::Core, 0)?;
     if cfg!(target_os = "linux") {
@@ -26,7 +31,10 @@ pub(super) fn confine() -> io::Result<()> {
         // forbid this write, so a failure is ignored.
         let _ = fs::write("/proc/self/oom_score_adj", "1000");
     }
-    Ok(())
+    Ok(cfg_select! {
+        all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")) => linux::restrict(),
+        _ => Confinement::default(),
+    })
 }
 
 /// Makes the kernel kill this process after `more` CPU time. Unlike a wall-clock deadline, this never fails a file just

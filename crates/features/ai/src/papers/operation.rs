@@ -1,21 +1,18 @@
-//! Reads papers through OCR and stores their words for the search, with the caller's grants.
+//! The operation that has papers read at once, also those that the nodes do not read by themselves.
 
-use crate::{Ai, api, limits::PAPER_PAGES_MAX};
-use althing_capsules::{FilePath, FolderPath, Found, need};
-use althing_ocr::{OcrPages, limits::CALL_PAGES_MAX};
+use super::step::{Left, Task};
+use crate::{Ai, api};
+use althing_capsules::{FilePath, FolderPath, need};
+use althing_ocr::model::OCR;
 use althing_operations::{Context, Operation, Paths, Quantifier, Requirement, with};
 use althing_protocol::{Error, Kind, Result, SYS, without_subject};
-use althing_realm::blocking;
-use althing_vdfs::{
-    limits::WORDS_BYTES_MAX,
-    words::{Formats, Words},
-};
+use althing_vdfs::words::Formats;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-pub(crate) fn operation(ai: &Arc<Ai>) -> Operation {
+pub(crate) fn read_papers(ai: &Arc<Ai>) -> Operation {
     Operation::local_action(
         api::VDFS_READ_PAPERS,
         "Reads a file, or the next unread paper below a folder, so that a search finds its words.",
@@ -98,45 +95,18 @@ async fn file_at(ai: &Ai, context: &Context, path: &str) -> Result<Option<String
     }
 }
 
-/// Stores the words of the file at `path`. If it is too long, stores those of its beginning and then fails.
+/// Reads the file at `path` from its first page. If that fails, the words so far are stored.
 async fn read(ai: &Ai, context: &Context, path: &str) -> Result<()> {
-    // Check first, so that OCR does not run in vain.
     context.allow(&need("put", path)).await?;
-    let found = ai.capsules.open(context, path, false).await?;
-    let words = match extract(ai, context, &found).await {
-        // The fault is in the file, so it must not stay on the list of papers to read.
-        Err(error) if error.kind == Kind::Invalid => {
-            ai.tree.set_words(context, path, &Words::unreadable(found.version())).await?;
-            return Err(error);
-        }
-        words => words?,
-    };
-    ai.tree.set_words(context, path, &words).await?;
-    if words.is_cut {
-        return Err(Error::invalid(format!(
-            "{path}: has more than {PAPER_PAGES_MAX} pages or {} KiB of different words, so a \
-             search finds only its beginning; split the file",
-            WORDS_BYTES_MAX >> 10
-        )));
-    }
-    Ok(())
-}
-
-async fn extract(ai: &Ai, context: &Context, found: &Found) -> Result<Words> {
-    let mut words = Words::of(found.version());
-    for first in (1..=PAPER_PAGES_MAX).step_by(CALL_PAGES_MAX as usize) {
-        let last = first + CALL_PAGES_MAX - 1;
-        let pages = OcrPages { first: Some(first), last: Some(last) };
-        let output = ai.ocr.read_capsule(context, found, pages).await?;
-        let added = blocking(move || {
-            words.add(&output.text);
-            Ok(words)
-        });
-        words = added.await?;
-        if words.is_cut || last >= output.page_count {
-            return Ok(words);
+    ai.capsules.open(context, path, false).await?;
+    let member = ai.papers.choose().await?;
+    let mut task = Task { path: path.into(), restarts: true };
+    loop {
+        match ai.papers.step(member, &task).await? {
+            Left::Pages | Left::Check => task.restarts = false,
+            Left::Nothing => return Ok(()),
+            Left::Scans => return Err(OCR.missing()),
+            Left::Fault(fault) => return Err(Error::invalid(fault)),
         }
     }
-    words.is_cut = true;
-    Ok(words)
 }

@@ -5,6 +5,7 @@ import { forgetAnswers } from "./answer.ts";
 import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
+import { Announcement } from "./components/announcement.tsx";
 import { Unreported } from "./components/capsules/report.tsx";
 import { useSentence } from "./components/home/verdict.tsx";
 import { lazy } from "./components/lazy.tsx";
@@ -135,6 +136,7 @@ function Signed() {
           <Warned key={here.page} />
         </footer>
       </main>
+      <Announcement />
       <Spoken />
     </div>
   );

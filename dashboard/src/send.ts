@@ -6,6 +6,7 @@ import { Away, call, isDenied, Refusal } from "./api.ts";
 import { link } from "./live.ts";
 import { server } from "./moving/server.ts";
 import type { Input, Operation, Output } from "./operations.ts";
+import { DOUBLE_CLICK_MS } from "./settled.ts";
 
 /** The node was offline before the change went out. */
 export class NotSent extends Error {}
@@ -61,6 +62,8 @@ export type Send<Allowed extends Operation = Operation> = <Name extends Allowed>
 
 export interface Sender<Allowed extends Operation> {
   sending: Sending<Output<Allowed>>;
+  /** Disables the button that sends: until the answer, and for as long as a double click lasts. */
+  isBusy: boolean;
   /** Sends a change, or a question whose answer is shown in the same place. */
   send: Send<Allowed>;
   /** Clears the last answer, because the user has moved on. */
@@ -75,6 +78,7 @@ export function useSender<Allowed extends Operation = Operation>(
   onAnswer?: (answer: Output<Allowed>) => void,
 ): Sender<Allowed> {
   const [sending, setSending] = useState<Sending<Output<Allowed>>>({ state: "idle" });
+  const [recentSends, setRecentSends] = useState(0);
   const isGone = useRef(false);
   useEffect(() => {
     const stops = [
@@ -90,6 +94,8 @@ export function useSender<Allowed extends Operation = Operation>(
   }, []);
   const send: Send<Allowed> = async (operation, input) => {
     setSending({ state: "waiting" });
+    setRecentSends((count) => count + 1);
+    setTimeout(() => setRecentSends((count) => count - 1), DOUBLE_CLICK_MS);
     const { left } = server.value;
     try {
       const isQuery = operation.startsWith("query:");
@@ -107,7 +113,7 @@ export function useSender<Allowed extends Operation = Operation>(
     }
   };
   const forget = () => setSending((last) => (last.state === "waiting" ? last : { state: "idle" }));
-  return { sending, send, forget };
+  return { sending, isBusy: sending.state === "waiting" || recentSends > 0, send, forget };
 }
 
 function afterReturn<T>(last: Sending<T>): Sending<T> {

@@ -83,7 +83,7 @@ test("rows keep their places under the focus, and older rows are a page away", a
 
 test("a token learns which grant it lacks", async (t) => {
   const page = await shop.open(t, "#/jobs", "phone", await shop.guest("guest", "--role", "locker"));
-  await page.getByText("This token may not see the jobs.").waitFor();
+  await page.getByText("You may not see the jobs.").waitFor();
   await shop.node.run("grant", "guest", "sys/jobs.read");
   await goTo(page, "#/jobs/2");
   await page.getByRole("region", { name: "State" }).waitFor();

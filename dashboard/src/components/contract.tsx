@@ -91,7 +91,7 @@ function MethodItem(props: MethodProps) {
         </summary>
         <Paragraphs of={others} />
         {wasOpened && (
-          <Allowed to={grant} otherwise={`This token may not use ${plain(grant)}.`}>
+          <Allowed to={grant} otherwise={`You may not use ${plain(grant)}.`}>
             <MethodForm {...props} />
           </Allowed>
         )}

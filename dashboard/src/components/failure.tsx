@@ -3,6 +3,7 @@ import { to } from "../route.ts";
 import { NotSent, type Sending, Unanswered } from "../send.ts";
 import { plain } from "../words.ts";
 import { Denied } from "./problem.tsx";
+import { Reason } from "./reason.tsx";
 
 /** Explains why a change failed, or that its outcome is unknown. */
 export function Failure({ sending }: { sending: Sending<unknown> }) {
@@ -27,8 +28,8 @@ export function Failure({ sending }: { sending: Sending<unknown> }) {
   }
   const isFailure = error instanceof Refusal && error.kind === "guest-failed";
   return (
-    <p class="problem">
-      <b>{isFailure ? "Failed." : "Refused."}</b> {plain(error.message)}
-    </p>
+    <Reason message={error.message}>
+      <b>{isFailure ? "Failed." : "Refused."}</b>
+    </Reason>
   );
 }

@@ -1,17 +1,14 @@
 import { Away, isDenied, needsUpgrade, type Refusal } from "../api.ts";
 import { plain } from "../words.ts";
 import { Command } from "./command.tsx";
+import { Reason } from "./reason.tsx";
 
 /** Why something did not work. While the node is offline, the page says so at its top, once. */
 export function Problem({ error }: { error: Error | null }) {
   if (error === null || error instanceof Away) return null;
   if (isDenied(error)) return <Denied error={error} />;
   if (needsUpgrade(error)) return <p class="soft">This machine needs an upgrade to show this.</p>;
-  return (
-    <p class="problem" role="alert">
-      {plain(error.message)}
-    </p>
-  );
+  return <Reason message={error.message} />;
 }
 
 /** What a grant allows, as a person would say it. */
@@ -25,13 +22,12 @@ const GRANTS: Record<string, string> = {
   "actor/state": "see the state of this actor",
   "app/visit": "open this app",
   "node/board_fault": "make a device fail",
-  "node/ocr": "have the text of papers read",
   "sys/alarm": "set, test or remove this alarm",
   "sys/automation": "set, pause or remove this automation",
   "sys/delete": "remove this",
   "sys/gc": "free unused space",
   "sys/get": "read this",
-  "sys/get_raw": "read the original, which requires the grant sys/get_raw",
+  "sys/get_raw": "read the original",
   "sys/jobs.cancel": "cancel jobs",
   "sys/jobs.manage": "change the jobs of other authors",
   "sys/jobs.read": "see the jobs",
@@ -52,11 +48,11 @@ export function Denied({ error }: { error: Refusal }) {
   const { name, command } = error.grant;
   return (
     <div class="denied">
-      <p>This token may not {GRANTS[name] ?? `use ${plain(name)}`}.</p>
+      <p>You may not {GRANTS[name] ?? "do this"}.</p>
       {command !== null && (
         <details>
           <summary>How to allow it</summary>
-          <p>Ask someone who can manage grants to run this command, then reload the page.</p>
+          <p>An owner can allow it with this command.</p>
           <Command>{plain(command)}</Command>
         </details>
       )}

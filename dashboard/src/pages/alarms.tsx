@@ -73,7 +73,7 @@ export function NewAlarmPage({ series }: { series: string }) {
         <a href={to.alarms}>Alarms</a>
       </p>
       <Title tab="New alarm">New alarm</Title>
-      <Allowed to="alarm" otherwise="This token may not set alarms.">
+      <Allowed to="alarm" otherwise="You may not set alarms.">
         <AlarmForm
           first={newDraft(series)}
           taken={live.map(({ name }) => name)}

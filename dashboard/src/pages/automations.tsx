@@ -96,7 +96,7 @@ function NewAutomationPage({ series }: { series: string }) {
         <a href={to.automations}>Automations</a>
       </p>
       <Title tab="New automation">New automation</Title>
-      <Allowed to="automation" otherwise="This token may not create automations.">
+      <Allowed to="automation" otherwise="You may not create automations.">
         <AutomationForm
           first={newDraft(series)}
           taken={value?.automations.map(({ rule }) => rule.name) ?? []}

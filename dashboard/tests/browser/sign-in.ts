@@ -57,14 +57,14 @@ export function signIn(world: World): void {
       await page.getByRole("heading", { name: "Machines" }).waitFor();
       assert.deepEqual(await offered(page), ["Home", "Devices", "Extensions", "Programs"]);
       await page.goto(`${home.address}/#/log`);
-      await page.getByText("This token may not read the log.").waitFor();
+      await page.getByText("You may not read the log.").waitFor();
       assert.equal(await page.getByLabel("Search the log").count(), 0);
       assert.doesNotMatch(await textOf(page), /[0-9a-f]{64}/);
       await page.getByText("How to allow it").click();
       await page.getByText("althing grant key:guest sys/log_read").waitFor();
       await page.goto(`${home.address}/#/programs/counter`);
       await page.locator("summary", { hasText: /^increment/ }).click();
-      await page.getByText("This token may not use counter/increment.").waitFor();
+      await page.getByText("You may not use counter/increment.").waitFor();
       assert.equal(await page.getByRole("button", { name: "Call" }).count(), 0);
       await context.close();
     });

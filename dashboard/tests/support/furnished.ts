@@ -21,7 +21,7 @@ export interface Screen {
   refusal?: string;
 }
 
-const refusal = "This token may not";
+const refusal = "You may not";
 
 /** A new route does not compile until it is listed here. */
 export const SCREENS: Record<Route["page"], Screen> = {

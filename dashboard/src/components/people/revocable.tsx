@@ -4,6 +4,7 @@ import { useAccess } from "../../access.ts";
 import { asError } from "../../live.ts";
 import type { Send } from "../../send.ts";
 import { useSender } from "../../send.ts";
+import { Confirmation } from "../confirmation.tsx";
 import { Failure } from "../failure.tsx";
 
 interface Props {
@@ -28,10 +29,8 @@ export function Revocable({ revoke, isAllowed, words, warning, buttons, below, c
   const access = useAccess();
   const [isAsking, setAsking] = useState(false);
   const [error, setError] = useState<Error | null>(null);
-  const { sending, send } = useSender();
-  const revokeNow = async ({ detail }: MouseEvent) => {
-    // This button appears under the pointer, so the second click of a double click must not count.
-    if (detail > 1) return;
+  const { sending, isBusy, send } = useSender();
+  const revokeNow = async () => {
     setError(null);
     try {
       await revoke(send);
@@ -47,25 +46,25 @@ export function Revocable({ revoke, isAllowed, words, warning, buttons, below, c
           <Failure sending={error ? { state: "failed", error, isBack: false } : sending} />
         </div>
       </div>
-      {isAsking && warning}
-      <div class="buttons">
-        {!isAsking && buttons}
-        {(isAllowed ?? access.maySomewhere("revoke")) && (
-          <button type="button" onClick={({ detail }) => detail < 2 && setAsking(!isAsking)}>
-            {isAsking ? "Keep it" : asks}
-          </button>
-        )}
-        {isAsking && (
-          <button
-            type="button"
-            class="problem"
-            disabled={sending.state === "waiting"}
-            onClick={revokeNow}
-          >
-            {confirms}
-          </button>
-        )}
-      </div>
+      {isAsking ? (
+        <Confirmation
+          confirms={confirms}
+          isOff={isBusy}
+          confirm={revokeNow}
+          keep={() => setAsking(false)}
+        >
+          {warning}
+        </Confirmation>
+      ) : (
+        <div class="buttons">
+          {buttons}
+          {(isAllowed ?? access.maySomewhere("revoke")) && (
+            <button type="button" onClick={() => setAsking(true)}>
+              {asks}
+            </button>
+          )}
+        </div>
+      )}
       {below}
     </li>
   );

@@ -67,7 +67,7 @@ export function Fields({ receipt, sources }: { receipt: Receipt; sources: Readin
           <option key={name} value={name} />
         ))}
       </datalist>
-      <Allowed to="put" at={receipt.path} otherwise="This token may not change this.">
+      <Allowed to="put" at={receipt.path} otherwise="You may not change this.">
         <div class="buttons">
           <button type="submit" disabled={isBusy || edits.size === 0}>
             Save

@@ -107,7 +107,7 @@ export function folders(shelf: Shelf): void {
     assert.equal(await page.locator("pre").innerText(), "SECRET");
     assert.equal(await page.locator(".old, .notice").count(), 0);
     await page.goto(`${node.address}/#/files/other/`);
-    await page.getByText("This token may not see this list.").waitFor();
+    await page.getByText("You may not see this list.").waitFor();
   });
 
   test("a guest of two albums sees these, and no way to change them", async (t) => {

@@ -89,10 +89,10 @@ export function manage(office: Office): void {
     await shows(page, "State", "Only an owner of the realm");
     assert.equal(await page.getByRole("button", { name: /Disable|Revoke|Save/ }).count(), 0);
     await goTo(page, "#/receipts/early.pdf");
-    await shows(page, "Values", "This token may not change this.");
+    await shows(page, "Values", "You may not change this.");
     assert.equal(await page.getByRole("button", { name: "Leave it out" }).count(), 0);
     const stranger = await office.guest("stranger", "--role", "reader", "--prefix", "/notes");
     const other = await office.open(t, "#/receipts", "phone", stranger);
-    await other.getByText("This token may not see this list.").waitFor();
+    await other.getByText("You may not see this list.").waitFor();
   });
 }

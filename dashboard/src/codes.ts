@@ -3,7 +3,7 @@
 import { access } from "./access.ts";
 import { AWAY, Away, fetchOk, refusalIn } from "./api.ts";
 import { server } from "./moving/server.ts";
-import { isTabOnly, token } from "./session.ts";
+import { isTabOnly, rememberResident, token } from "./session.ts";
 import { timeout } from "./signals.ts";
 
 /** Longer than the node waits for a leader. */
@@ -20,6 +20,10 @@ export async function newCode(person?: string): Promise<Code> {
   return (await fetchOk("/v1/sign-in/code", { method: "POST", body })).json();
 }
 
+export function isCode(text: string): boolean {
+  return /^([a-z\d]{4}[\s-]*){3}$/i.test(text.trim());
+}
+
 /** Uses up `code` for a new device called `name`, and returns its token. */
 export async function redeem(code: string, name: string): Promise<string> {
   const response = await fetch(`${server.value.origin}/v1/sign-in`, {
@@ -34,14 +38,16 @@ export async function redeem(code: string, name: string): Promise<string> {
   return answer.token;
 }
 
-/** Once in each visit of a person, asks the browser to keep the sign-in. */
+/** Once in each visit of a person, asks the browser to keep the sign-in. Also notes whether they live here. */
 export function staySignedIn(): void {
   let handled: string | null = null;
   access.watch(() => {
-    if (access.value === null || access.value.managesNode || token.value === handled) return;
+    if (access.value === null || token.value === null) return;
+    const isAtHome = access.value.mayConnect || access.value.mayVisitApps;
+    rememberResident(isAtHome || access.value.may("status"));
+    if (access.value.managesNode || token.value === handled) return;
     handled = token.value;
     // Firefox asks its user, which would puzzle a guest.
-    const isAtHome = access.value.mayConnect || access.value.mayVisitApps;
     if (isAtHome && !isTabOnly.value) navigator.storage?.persist().catch(() => {});
   });
 }

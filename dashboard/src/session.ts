@@ -6,14 +6,18 @@ import { parse, to } from "./route.ts";
 const KEY = "althing.token";
 const ACCEPTOR_KEY = "althing.accepted-by";
 const ENDED_KEY = "althing.ended";
+const RESIDENT_KEY = "althing.resident";
 const TOKEN = /^[\w.~+/=-]+$/;
+
+/** A token counts as a link until it has shown the rights of somebody who lives here. */
+type Ended = "link" | "sign-in";
 
 /** The token; none while nobody is signed in. */
 export const token = new Cell<string | null>(null);
 /** Why the last attempt to sign in has failed. */
 export const refusal = new Cell<string | null>(null);
-/** Whether the node has rejected the last token of this tab. A guest may reload the page, and must still learn that. */
-export const hasEnded = new Cell(false);
+/** What the node has rejected last in this tab. A guest may reload the page, and must still learn that. */
+export const ended = new Cell<Ended | null>(null);
 
 /** Whether the token holds for this tab alone, because the browser has another one. */
 export const isTabOnly = new Cell(false);
@@ -24,7 +28,7 @@ const TAB: Store = "sessionStorage";
 
 /** Takes the token out of the address, or out of what this browser keeps. */
 export function start(): void {
-  hasEnded.value = stored(TAB, ENDED_KEY) !== null;
+  ended.value = stored(TAB, ENDED_KEY) as Ended | null;
   restore();
   takeFromAddress();
   window.addEventListener("hashchange", takeFromAddress);
@@ -48,7 +52,7 @@ export function signIn(given: string): void {
     refusal.value = "That is not a token. A token contains only letters, digits and _.";
     return;
   }
-  noteEnded(false);
+  noteEnded(null);
   store(TAB, null);
   store((stored(BROWSER) ?? given) === given ? BROWSER : TAB, given);
   use(given);
@@ -64,7 +68,7 @@ export function keepForBrowser(): void {
 /** Forgets the token of this tab, because the person wants that. */
 export function signOut(): void {
   forget(token.value);
-  noteEnded(false);
+  noteEnded(null);
   use(stored(BROWSER));
 }
 
@@ -72,8 +76,8 @@ export function signOut(): void {
 export function endSession(rejected: string | null): void {
   // A last poll may go out without a token, just after the person has signed out.
   if (rejected === null || token.value !== rejected) return;
+  noteEnded(stored(placeOfToken(), RESIDENT_KEY) === null ? "link" : "sign-in");
   forget(rejected);
-  noteEnded(true);
   // A rejected link must not appear to work by showing the data of the browser's own token.
   use(null);
 }
@@ -82,10 +86,10 @@ function forget(gone: string | null): void {
   for (const place of [TAB, BROWSER]) if (stored(place) === gone) store(place, null);
 }
 
-function noteEnded(isSo: boolean): void {
+function noteEnded(what: Ended | null): void {
   refusal.value = null;
-  hasEnded.value = isSo;
-  store(TAB, isSo ? "yes" : null, ENDED_KEY);
+  ended.value = what;
+  store(TAB, what, ENDED_KEY);
 }
 
 /** The node that accepted the token last. */
@@ -95,6 +99,10 @@ export function lastAcceptor(): string | null {
 
 export function rememberAcceptor(node: string): void {
   if (lastAcceptor() !== node) store(placeOfToken(), node, ACCEPTOR_KEY);
+}
+
+export function rememberResident(isSo: boolean): void {
+  store(placeOfToken(), isSo ? "yes" : null, RESIDENT_KEY);
 }
 
 function placeOfToken(): Store {
@@ -127,7 +135,8 @@ function stored(place: Store, key = KEY): string | null {
 
 function store(place: Store, value: string | null, key = KEY): void {
   try {
-    if (key === KEY && value !== stored(place)) window[place].removeItem(ACCEPTOR_KEY);
+    if (key === KEY && value !== stored(place))
+      for (const fact of [ACCEPTOR_KEY, RESIDENT_KEY]) window[place].removeItem(fact);
     if (value === null) window[place].removeItem(key);
     else window[place].setItem(key, value);
   } catch {

@@ -43,6 +43,17 @@ test("a person's own code signs them in once", async (t) => {
   await checkAccess(page, "the sign-in");
 });
 
+test("a code also works in the field for an address", async (t) => {
+  const page = await family.phoneOf("ben", t, "#/connect");
+  await press(page, "Show a code");
+  const code = await shownCode(page);
+  await page.evaluate(() => localStorage.clear());
+  await page.reload();
+  await page.getByLabel("Or paste the address").fill(code);
+  await press(page, "Sign in");
+  await page.getByRole("heading", { name: "Phones and computers" }).waitFor();
+});
+
 test("an owner's code brings a person back to their private folder", async (t) => {
   await family.put("/home/ben/diary.txt", "dear diary");
   await family.node.run("private", "add", "/home/ben", "ben");

@@ -85,6 +85,50 @@ test("the viewer does not doubt the trash while it is still asking for the polic
   await page.unrouteAll({ behavior: "ignoreErrors" });
 });
 
+test("a double tap on Delete spares the next photo", async (t) => {
+  for (const day of [1, 2])
+    await family.put(`/pair/${day}.jpg`, placeAt(`2012:01:0${day} 12:00:00`));
+  const page = await family.phoneOf("ann", t, "#/files/pair/");
+  await tile(page, "2.jpg").tap();
+  await page.getByRole("button", { name: "Delete" }).dblclick({ delay: 150 });
+  await press(page, "Undo");
+  await page.getByText("of 2 ·").waitFor();
+  assert.deepEqual(await family.tree("/pair/"), ["/pair/1.jpg", "/pair/2.jpg"]);
+});
+
+test("a guest whose link has ended is told only that, also after a reload", async (t) => {
+  await family.put("/visit/a.jpg", placeAt("2011:01:01 12:00:00"));
+  const page = await family.phoneOf("ann", t, "#/files/visit/");
+  for (const button of ["Share…", "Create the link"]) await press(page, button);
+  const guest = await family.follow(t, await page.locator(".secret code").innerText());
+  await tile(guest, "a.jpg").waitFor();
+  for (const button of ["Revoke…", "Revoke it"]) await press(page, button);
+  await page.getByText("Can view /visit/").waitFor({ state: "detached" });
+  for (const _ of [1, 2]) {
+    await guest.reload();
+    await guest.getByText("This link no longer works").waitFor();
+    assert.doesNotMatch(await textOf(guest), /code|token|sign in/i);
+  }
+  await checkAccess(guest, "an ended link");
+});
+
+test("somebody else's private folder offers nothing, and a member hears what receipts need", async (t) => {
+  const page = await family.phoneOf("ben", t, "#/files/home/ann/");
+  await page.getByText("This folder is private").waitFor();
+  assert.doesNotMatch(await textOf(page), /Add files|token/);
+  await goTo(page, "#/receipts");
+  await page.getByText("ask an owner whether it is installed").waitFor();
+});
+
+test("in Photos, a typed name is a folder in /photos, also for photos from several places", async (t) => {
+  await family.put("/elsewhere/far.jpg", placeAt("2030:01:01 12:00:00"));
+  const page = await family.phoneOf("ann", t, "#/timeline/");
+  await tile(page, "far.jpg").waitFor();
+  for (const button of ["Select", "Select all", "Move…"]) await press(page, button);
+  await page.getByLabel("Name of a subfolder").fill("Lake");
+  await page.getByText("/photos/Lake/ is not private.").waitFor();
+});
+
 test("a member learns what sharing and hiding need, and sees technical details only on request", async (t) => {
   const page = await family.phoneOf("ben", t, "#/files/photos/");
   await tile(page, "sea.jpg").tap();

@@ -20,3 +20,15 @@ export async function* filesIn(
     after = page.next ?? null;
   } while (after !== null);
 }
+
+/** The next page that has a file, with the subfolders that come before it. */
+export async function pageOfFiles(
+  prefix: string,
+  after: string | null,
+  limit: number,
+): Promise<Listing> {
+  const page = await call("query:capsule.list.v1", { prefix, after, limit });
+  if (page.capsules.length > 0 || !page.next) return page;
+  const rest = await pageOfFiles(prefix, page.next, limit);
+  return { ...rest, folders: [...page.folders, ...rest.folders] };
+}

@@ -1,9 +1,10 @@
-import { FolderOpen } from "lucide-preact";
+import { FolderLock, FolderOpen } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
-import { useAnswer } from "../answer.ts";
-import { isDenied } from "../api.ts";
+import { usePolled } from "../answer.ts";
+import { call, isDenied } from "../api.ts";
 import { isMedia } from "../capsules/kinds.ts";
+import { pageOfFiles } from "../capsules/listing.ts";
 import { nameIn } from "../capsules/path.ts";
 import { inboxOf } from "../capsules/photo-folders.ts";
 import { useSelection } from "../capsules/selection.ts";
@@ -63,8 +64,13 @@ export function FolderPage(props: Props) {
 
 function Contents({ folder, after, isTimeline = false }: Props) {
   // This repeats after each write, and a timeline only needs to know whether the folder is empty.
-  const limit = isTimeline ? 1 : PAGE_ITEMS;
-  const answer = useAnswer("query:capsule.list.v1", { prefix: folder, after, limit });
+  const answer = usePolled(JSON.stringify(["folder", folder, after, isTimeline]), () =>
+    isTimeline
+      ? call("query:capsule.list.v1", { prefix: folder, limit: 1 })
+      : pageOfFiles(folder, after, PAGE_ITEMS),
+  );
+  // A folder that is denied despite a grant is reserved for others.
+  const isOthers = useAccess().may("list", folder) && isDenied(answer.error);
   const listing = isDenied(answer.error) ? null : answer.value;
   // Clients of S3 mark a folder with an empty capsule at its path.
   const capsules = listing?.capsules.filter(({ path }) => path !== folder) ?? [];
@@ -78,6 +84,14 @@ function Contents({ folder, after, isTimeline = false }: Props) {
   const { selection, begin } = useSelection();
   // The view decides the buttons, and they must not move under a finger.
   if (listing === null && answer.error === null) return null;
+  if (isOthers) {
+    return (
+      <Empty icon={FolderLock} title="This folder is private">
+        <p>Only the people it is reserved for can open it.</p>
+      </Empty>
+    );
+  }
+  const firstPage = listing?.next ? "first" : null;
   const inbox = isTimeline ? inboxOf(folder) : folder;
   const switcher = !isTimeline && (isGrid || pictures > 0 || listing?.next) && (
     <button
@@ -118,7 +132,13 @@ function Contents({ folder, after, isTimeline = false }: Props) {
           {listing && capsules.length + folders.length === 0 && (
             <NoFiles folder={folder} after={after} />
           )}
-          <FileList folder={folder} folders={folders} capsules={capsules} selection={selection} />
+          <FileList
+            folder={folder}
+            folders={folders}
+            page={after === null ? firstPage : "later"}
+            capsules={capsules}
+            selection={selection}
+          />
           <Steps folder={folder} after={after} next={listing?.next ?? null} />
         </>
       )}

@@ -1,5 +1,6 @@
 import { ReceiptText } from "lucide-preact";
 import { useMemo } from "preact/hooks";
+import { useAccess } from "../access.ts";
 import { isDenied } from "../api.ts";
 import { save } from "../capsules/content.ts";
 import { useCell } from "../cell.ts";
@@ -50,6 +51,7 @@ export function ReceiptsPage() {
 
 function Contents() {
   const { items, listed, error } = useReceipts();
+  const seesExtensions = useAccess().may("programs");
   const receipts = useMemo(
     () => newestFirst(items?.filter(({ status }) => status !== "skipped") ?? []),
     [items],
@@ -64,6 +66,12 @@ function Contents() {
     <>
       <Problem error={error} />
       <ModelNotice receipts={receipts} />
+      {!seesExtensions && unread === receipts.length && (
+        <p class="attention">
+          No receipt has been read so far. That needs an extension: ask an owner whether it is
+          installed.
+        </p>
+      )}
       {unread > 0 && (
         <p class="soft dot catching-up">
           {count(unread, "file has", "files have")} not been read yet.

@@ -1,26 +1,29 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { isKind } from "../api.ts";
 import { useCell } from "../cell.ts";
-import { redeem } from "../codes.ts";
+import { isCode, redeem } from "../codes.ts";
 import { Command } from "../components/command.tsx";
 import { Warned } from "../components/warned.tsx";
 import { asError } from "../live.ts";
 import { route } from "../route.ts";
-import { hasEnded, refusal, signIn, tokenIn } from "../session.ts";
+import { ended, refusal, signIn, tokenIn } from "../session.ts";
 import { TITLE_CHARS_MAX } from "../titles/titles.ts";
 import { plain } from "../words.ts";
 import "../style/sign-in.css";
 
 export function SignInPage() {
   const why = useCell(refusal);
-  const isEnded = useCell(hasEnded);
+  const what = useCell(ended);
+  const [livesHere, setLivesHere] = useState(false);
   const isForApp = useCell(route).page === "open-app";
   useEffect(() => {
     document.title = "Sign in · Althing";
   }, []);
+  if (what === "link" && !livesHere && why === null)
+    return <EndedLink next={() => setLivesHere(true)} />;
   return (
     <main class="sign-in">
-      {isEnded ? <Ended /> : <Welcome />}
+      {what === "sign-in" ? <SignedOut /> : <Welcome />}
       {why !== null && (
         <p class="problem" role="alert">
           {why}
@@ -47,17 +50,32 @@ function Welcome() {
   );
 }
 
-/** The node cannot tell an ended link of a guest from a member's, and the guest has no use for the form. */
-function Ended() {
+function SignedOut() {
   return (
     <>
+      <h1>Sign in again</h1>
+      <p role="alert">
+        This device's sign-in no longer works. It may have expired or been revoked.
+      </p>
+    </>
+  );
+}
+
+/** A guest has no use for the form. The button is for a member whose first link has ended unused. */
+function EndedLink({ next }: { next: () => void }) {
+  return (
+    <main class="sign-in">
       <h1>This link no longer works</h1>
       <p role="alert">
         It may have expired or been revoked. If someone shared files with you, ask them for a new
         link.
       </p>
-      <h2>Sign in, if you live here</h2>
-    </>
+      <div class="buttons">
+        <button type="button" class="quiet" onClick={next}>
+          I live here
+        </button>
+      </div>
+    </main>
   );
 }
 
@@ -70,12 +88,14 @@ function Form() {
   useEffect(() => field.current?.focus(), []);
   const submit = async (event: Event) => {
     event.preventDefault();
-    // People paste a link into whichever field has the focus.
-    if (code === "" || code.includes("althing_")) return signIn(tokenIn(code || pasted));
+    // People paste a link or a code into whichever field has the focus.
+    const given = code || pasted;
+    if (given.includes("althing_") || (code === "" && !isCode(pasted)))
+      return signIn(tokenIn(given));
     refusal.value = null;
     setWaiting(true);
     try {
-      signIn(await redeem(code, device.trim() || usualName()));
+      signIn(await redeem(given.trim(), device.trim() || usualName()));
     } catch (error) {
       refusal.value = isKind(error, "denied")
         ? "That code did not work. Check the letters, or get a new one: a code works once, for a few minutes."

@@ -109,17 +109,13 @@ interface CareProps {
 
 /** Work that every member does, with the answer of each. */
 function Care({ operation, label, children }: CareProps) {
-  const { sending, send } = useSender<CareOperation>();
+  const { sending, isBusy, send } = useSender<CareOperation>();
   // This work leaves no entry, so `Failure` must not send the person to the log.
   const isLost = sending.state === "failed" && sending.error instanceof Unanswered;
   return (
     <section class="card" aria-label={label}>
       <p>{children}</p>
-      <button
-        type="button"
-        disabled={sending.state === "waiting"}
-        onClick={() => send(operation, {})}
-      >
+      <button type="button" disabled={isBusy} onClick={() => send(operation, {})}>
         {label}
       </button>
       <div aria-live="polite">

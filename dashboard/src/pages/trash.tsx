@@ -6,6 +6,7 @@ import { Allowed } from "../components/allowed.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Unread } from "../components/capsules/unread.tsx";
 import { Versions } from "../components/capsules/versions.tsx";
+import { Confirmation } from "../components/confirmation.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Time } from "../components/time.tsx";
 import { useLoaded } from "../loaded.ts";
@@ -27,7 +28,7 @@ const HIDDEN =
   "because others would see something that has been hidden since. You can restore each by itself.";
 
 export function TrashPage({ folder }: { folder: string }) {
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   const [isAsking, setAsking] = useState(false);
   const [progress, setProgress] = useState("");
   // The folder whose restore has left earlier files out.
@@ -63,8 +64,7 @@ export function TrashPage({ folder }: { folder: string }) {
       );
     } while (after !== null);
   };
-  const isBusy = sending.state === "waiting";
-  const showFolder = ({ path, files, bytes, deleted_us }: DeletedFolder) => (
+  const showFolder = ({ path, files, bytes, deleted_us }: DeletedFolder, isOffered: boolean) => (
     <li key={path}>
       <div>
         <a href={to.trash(path)}>
@@ -75,7 +75,7 @@ export function TrashPage({ folder }: { folder: string }) {
         </span>
       </div>
       <Allowed to="put" at={path}>
-        <button type="button" disabled={isBusy} onClick={() => run(UNDELETE, path)}>
+        <button type="button" disabled={isBusy || !isOffered} onClick={() => run(UNDELETE, path)}>
           Restore folder
         </button>
       </Allowed>
@@ -116,14 +116,22 @@ export function TrashPage({ folder }: { folder: string }) {
             </button>
           </Allowed>
         </div>
-        {isAsking && <Emptying folder={folder} empty={() => run(EMPTY)} />}
+        {isAsking && (
+          <Emptying folder={folder} empty={() => run(EMPTY)} keep={() => setAsking(false)} />
+        )}
       </Versions>
     </Frame>
   );
 }
 
+interface EmptyingProps {
+  folder: string;
+  empty: () => void;
+  keep: () => void;
+}
+
 /** Says what emptying would destroy and what it would spare, and then asks. */
-function Emptying({ folder, empty }: { folder: string; empty: () => void }) {
+function Emptying({ folder, empty, keep }: EmptyingProps) {
   const { result, again } = useLoaded(() => call(EMPTY.operation, { path: folder, dry_run: true }));
   if (result === null) return <p class="soft">Counting…</p>;
   if (result instanceof Error) return <Unread error={result} again={again} />;
@@ -139,9 +147,13 @@ function Emptying({ folder, empty }: { folder: string; empty: () => void }) {
       {spared.length > 0 && (
         <p class="soft">The trash of these private folders stays: {plain(spared.join(", "))}</p>
       )}
-      <button type="button" class="problem" disabled={capsules === 0} onClick={empty}>
-        Delete them permanently
-      </button>
+      <Confirmation
+        confirms="Delete them permanently"
+        keeps="Keep them"
+        isOff={capsules === 0}
+        confirm={empty}
+        keep={keep}
+      />
     </div>
   );
 }

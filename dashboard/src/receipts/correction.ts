@@ -6,7 +6,7 @@ import { readAmount } from "./money.ts";
 import { CORRECTION, type Field, type Receipt } from "./receipt.ts";
 
 export function useCorrection({ path, revision, content }: Receipt) {
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   const write = async (fields: JsonObject, replace: boolean) => {
     const answer = await send("action:vdfs.update_metadata.v1", {
       entry: path,
@@ -19,7 +19,7 @@ export function useCorrection({ path, revision, content }: Receipt) {
   };
   return {
     sending,
-    isBusy: sending.state === "waiting",
+    isBusy,
     /** The node merges the fields, so two people can correct different fields at once. */
     correct: (fields: JsonObject) => write({ ...fields, content }, false),
     undo: () => write({}, true),

@@ -29,6 +29,9 @@ export function signIn(world: World): void {
       await page.getByText("ask them for a new link").waitFor();
       await page.reload();
       await page.getByRole("heading", { name: "This link no longer works" }).waitFor();
+      assert.doesNotMatch(await textOf(page), /code|token|althing page|sign in/i);
+      await page.getByRole("button", { name: "I live here" }).click();
+      await page.getByLabel("Your code").waitFor();
       assert.equal(await page.evaluate(() => localStorage.length), 0);
       await context.close();
     });
@@ -43,6 +46,7 @@ export function signIn(world: World): void {
       await page.getByRole("heading", { name: "Machines" }).waitFor();
       await home.run("token", "revoke", "tablet");
       await page.getByText("It may have expired or been revoked.").waitFor();
+      await page.getByRole("heading", { name: "Sign in again" }).waitFor();
       assert.equal(await page.getByRole("heading", { name: "Machines" }).count(), 0);
       await context.close();
     });

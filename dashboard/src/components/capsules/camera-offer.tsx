@@ -22,7 +22,7 @@ export function CameraOffer({ folder }: { folder: string }) {
 
 function Offer({ folder }: { folder: string }) {
   const { value, error } = useAnswer("query:camera.list.v1");
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   if (sending.state === "done") return <p role="status">{plain(folder)} is now a camera folder.</p>;
   // The node may deny the query to a person who sees no camera folder.
   const cameras = isDenied(error) ? [] : value?.folders;
@@ -41,7 +41,7 @@ function Offer({ folder }: { folder: string }) {
       <Failure sending={sending} />
       <button
         type="button"
-        disabled={sending.state === "waiting"}
+        disabled={isBusy}
         onClick={() => void send("action:camera.add.v1", { folder })}
       >
         Make it a camera folder

@@ -4,8 +4,12 @@ import { folderOf, lacksName, nameIn, within } from "../../capsules/path.ts";
 import { asError } from "../../live.ts";
 import { go, to } from "../../route.ts";
 import { isRefused, useSender } from "../../send.ts";
+import { useSettled } from "../../settled.ts";
 import { plain } from "../../words.ts";
+import { announce } from "../announcement.tsx";
+import { Confirmation } from "../confirmation.tsx";
 import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { PathField } from "./path-field.tsx";
 import { Unread } from "./unread.tsx";
 
@@ -41,22 +45,28 @@ export function Changes({ path, isGone }: Props) {
 
 function Rename({ path }: { path: string }) {
   const [typed, setTyped] = useState(nameIn(path));
-  const { sending, send, forget } = useSender();
+  const { sending, isBusy, send, forget } = useSender();
+  const [isChecking, setChecking] = useState(false);
   const target = within(folderOf(path), typed.endsWith("/") ? typed + nameIn(path) : typed);
   const isNameless = typed !== "" && lacksName(target);
   const isMove = !isNameless && folderOf(target) !== folderOf(path);
   const [isTaken, setTaken] = useState(false);
   const [exposure, setExposure] = useState<string | null>(null);
   const [checkError, setCheckError] = useState<Error | null>(null);
-  const rename = async (event: SubmitEvent) => {
-    event.preventDefault();
+  // After a warning, the same button agrees to it.
+  const isUnread = !useSettled(exposure) && exposure !== null;
+  const rename = async () => {
+    setChecking(true);
     const check = await checkMoves([{ path, to: target }]).catch(asError);
+    setChecking(false);
     setCheckError(check instanceof Error ? check : null);
     if (check instanceof Error) return;
     if (check.taken.length > 0) return setTaken(true);
     if (check.exposure && check.exposure !== exposure) return setExposure(check.exposure);
     const input = { from: path, to: target, widen: exposure !== null };
-    if (await send("action:vdfs.move_files.v1", input)) go(to.capsule(target));
+    const moved = await send("action:vdfs.move_files.v1", input);
+    if (moved) go(to.capsule(target));
+    return moved;
   };
   const verb = isMove ? "Move it" : "Rename it";
   const type = (text: string) => {
@@ -66,7 +76,14 @@ function Rename({ path }: { path: string }) {
     forget();
   };
   return (
-    <form class="card" onSubmit={rename}>
+    <Form
+      label="Rename"
+      submits={exposure === null ? verb : "Move and share"}
+      done={isMove ? "Moved." : "Renamed."}
+      sender={{ sending, isBusy: isBusy || isChecking }}
+      save={rename}
+      isOff={target === path || isNameless || isUnread}
+    >
       <PathField label="New name, or a path from /" value={typed} onInput={type} />
       <div aria-live="polite">
         {isNameless && <p class="problem">The file and each folder in the path need a name.</p>}
@@ -76,42 +93,34 @@ function Rename({ path }: { path: string }) {
           <p class="attention">Others would see the file there: {plain(exposure)}.</p>
         )}
         {checkError && <Unread error={checkError} />}
-        <Failure sending={sending} />
       </div>
-      <button type="submit" disabled={sending.state === "waiting" || target === path || isNameless}>
-        {exposure === null ? verb : "Move and share"}
-      </button>
-    </form>
+    </Form>
   );
 }
 
 function Remove({ path, close }: { path: string; close: () => void }) {
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   const remove = async () => {
-    if (await send("action:capsule.remove.v1", { path })) go(to.capsule(folderOf(path)));
+    if (!(await send("action:capsule.remove.v1", { path }))) return;
+    announce("Removed.");
+    go(to.capsule(folderOf(path)));
   };
   return (
     <div class="card">
-      <div role="alert">
-        <p>
-          Remove <b>{plain(path)}</b> on all machines? It goes to the trash, unless its policy turns
-          the trash off.
-        </p>
-        <Failure sending={sending} />
-      </div>
-      <div class="buttons">
-        <button type="button" onClick={close}>
-          Keep it
-        </button>
-        <button
-          type="button"
-          class="problem"
-          disabled={sending.state === "waiting" || isRefused(sending)}
-          onClick={remove}
-        >
-          Remove it
-        </button>
-      </div>
+      <Confirmation
+        confirms="Remove it"
+        isOff={isBusy || isRefused(sending)}
+        confirm={remove}
+        keep={close}
+      >
+        <div role="alert">
+          <p>
+            Remove <b>{plain(path)}</b> on all machines? It goes to the trash, unless its policy
+            turns the trash off.
+          </p>
+          <Failure sending={sending} />
+        </div>
+      </Confirmation>
     </div>
   );
 }

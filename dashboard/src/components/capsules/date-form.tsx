@@ -4,7 +4,8 @@ import { isComplete, useBatch } from "../../capsules/batch.ts";
 import type { Photo } from "../../capsules/photo.ts";
 import { change } from "../../send.ts";
 import { localTime } from "../../words.ts";
-import { Report } from "./report.tsx";
+import { announce } from "../announcement.tsx";
+import { BatchForm } from "./batch-form.tsx";
 
 interface Props {
   files: { path: string }[];
@@ -17,7 +18,10 @@ interface Props {
 export function DateForm({ files, photo, close }: Props) {
   const present = photo ? localTime(photo.ms) : "";
   const [day, setDay] = useState(present.slice(0, 10));
-  const [clock, setClock] = useState(photo?.isDayOnly ? "" : present.slice(11, 16));
+  // Saving a guessed time would turn it into a fact.
+  const [clock, setClock] = useState(
+    photo?.isDayOnly || photo?.guessedFrom ? "" : present.slice(11, 16),
+  );
   const batch = useBatch("Set the date of");
   const save = async (taken: string | null) => {
     // For one photo, the field has shown its time, so an empty one takes it away.
@@ -29,14 +33,13 @@ export function DateForm({ files, photo, close }: Props) {
         change("action:media.set_date.v1", { path, taken, keep_time, utc_offset_minutes }),
     );
     Album.refresh();
-    if (tally && isComplete(tally)) close();
+    if (!tally || !isComplete(tally)) return;
+    announce("The date is saved.");
+    close();
   };
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    void save(clock === "" ? day : `${day}T${clock}`);
-  };
+  const start = () => save(clock === "" ? day : `${day}T${clock}`);
   return (
-    <form class="card" aria-label="Date" onSubmit={submit}>
+    <BatchForm batch={batch} label="Date" submits="Save the date" start={start} close={close}>
       <div class="buttons">
         <label class="field">
           <span>Taken on</span>
@@ -57,18 +60,11 @@ export function DateForm({ files, photo, close }: Props) {
           />
         </label>
       </div>
-      <Report batch={batch} />
-      {!batch.isBusy && (
-        <div class="buttons">
-          <button type="submit">Save the date</button>
-          <button type="button" onClick={close}>
-            Cancel
-          </button>
-          <button type="button" class="quiet" onClick={() => save(null)}>
-            Use the file's own date
-          </button>
-        </div>
-      )}
-    </form>
+      <div class="buttons">
+        <button type="button" class="quiet" onClick={() => save(null)}>
+          Use the file's own date
+        </button>
+      </div>
+    </BatchForm>
   );
 }

@@ -11,7 +11,8 @@ import { useLoaded } from "../../loaded.ts";
 import { to } from "../../route.ts";
 import { change } from "../../send.ts";
 import { count, plain } from "../../words.ts";
-import { Report } from "./report.tsx";
+import { Confirmation } from "../confirmation.tsx";
+import { BatchCard } from "./batch-form.tsx";
 import { Unread } from "./unread.tsx";
 
 /** Deletes exactly the files that its question has counted. A file that has changed since then stays. */
@@ -38,39 +39,39 @@ export function DeleteForm({ choice, close }: { choice: Choice; close: () => voi
     const tally = await (choice.files ? removeEach(files) : removeFolder(files));
     Album.drop(tally?.done ?? []);
   };
-  const isOver = batch.progress.state === "over";
-  const asked = batch.progress.state === "idle" && !(result instanceof Error) ? result : null;
+  if (batch.progress.state !== "idle") {
+    return (
+      <BatchCard batch={batch} close={close}>
+        <a href={to.trash(choice.folder)}>Open the trash</a>
+      </BatchCard>
+    );
+  }
+  const asked = result instanceof Error ? null : result;
   return (
     <section class="card" aria-label="Delete">
-      {result === null && <p class="soft">Counting…</p>}
-      {result instanceof Error && <Unread error={result} again={again} />}
-      {asked && (
-        <p role="alert">
-          Delete {count(asked.files.length, "file")}
-          {!choice.files && ` in ${plain(choice.folder)} and its subfolders`}?{" "}
-          {asked.withoutTrash === 0 ? (
-            "Deleted files go to the trash."
-          ) : (
-            <b class="problem">
-              There is no trash for {count(asked.withoutTrash, "file")}, so this cannot be undone.
-            </b>
-          )}
-        </p>
-      )}
-      <Report batch={batch} />
-      {!batch.isBusy && (
-        <div class="buttons">
-          <button type="button" onClick={close}>
-            {isOver ? "Done" : "Cancel"}
-          </button>
-          {asked && (
-            <button type="button" class="problem" onClick={() => remove(asked.files)}>
-              Delete {count(asked.files.length, "file")}
-            </button>
-          )}
-          {isOver && <a href={to.trash(choice.folder)}>Open the trash</a>}
-        </div>
-      )}
+      <Confirmation
+        confirms={asked ? `Delete ${count(asked.files.length, "file")}` : "Delete"}
+        keeps="Cancel"
+        isOff={!asked}
+        confirm={() => asked && remove(asked.files)}
+        keep={close}
+      >
+        {result === null && <p class="soft">Counting…</p>}
+        {result instanceof Error && <Unread error={result} again={again} />}
+        {asked && (
+          <p role="alert">
+            Delete {count(asked.files.length, "file")}
+            {!choice.files && ` in ${plain(choice.folder)} and its subfolders`}?{" "}
+            {asked.withoutTrash === 0 ? (
+              "Deleted files go to the trash."
+            ) : (
+              <b class="problem">
+                There is no trash for {count(asked.withoutTrash, "file")}, so this cannot be undone.
+              </b>
+            )}
+          </p>
+        )}
+      </Confirmation>
     </section>
   );
 }

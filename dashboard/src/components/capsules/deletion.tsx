@@ -17,9 +17,10 @@ export function useDeletion(onRestored: (photo: Photo) => void) {
   const [deleted, setDeleted] = useState<Deleted | null>(null);
   const [isLost, setLost] = useState(false);
   const [isSearching, setSearching] = useState(false);
-  const { sending, send } = useSender();
+  const { sending, send, ...sender } = useSender();
+  const isBusy = sender.isBusy || isSearching;
   const remove = async (photo: Photo, hasTrash: boolean): Promise<boolean> => {
-    if (sending.state === "waiting" || isSearching) return false;
+    if (isBusy) return false;
     // The node compares with the file, so it must search before the deletion.
     setSearching(true);
     const copies = await copiesOf([photo]);
@@ -54,11 +55,7 @@ export function useDeletion(onRestored: (photo: Photo) => void) {
             .{isLost && " Another file has its name now, so it stays in the trash."}
           </span>
           {deleted.hasTrash && (
-            <button
-              type="button"
-              disabled={sending.state === "waiting"}
-              onClick={() => undo(deleted.photo)}
-            >
+            <button type="button" disabled={isBusy} onClick={() => undo(deleted.photo)}>
               Undo
             </button>
           )}
@@ -72,5 +69,5 @@ export function useDeletion(onRestored: (photo: Photo) => void) {
       <Failure sending={sending} />
     </div>
   );
-  return { remove, status };
+  return { remove, isBusy, status };
 }

@@ -1,3 +1,4 @@
+import { useAnswer } from "../../answer.ts";
 import { nameIn } from "../../capsules/path.ts";
 import type { Selection } from "../../capsules/selection.ts";
 import type { Capsule } from "../../capsules/types.ts";
@@ -11,16 +12,23 @@ import { SelectionBar } from "./selection-bar.tsx";
 interface Props {
   folder: string;
   folders: string[];
+  /** Null if the folder has only this page. */
+  page: "first" | "later" | null;
   capsules: Capsule[];
   selection: Selection | null;
 }
 
 /** One page of a folder, by name. */
-export function FileList({ folder, folders, capsules, selection }: Props) {
+export function FileList({ folder, folders, page, capsules, selection }: Props) {
   return (
     <>
       {selection && <SelectionBar folder={folder} items={capsules} selection={selection} />}
-      {!selection && <Folders parent={folder} paths={folders} />}
+      {!selection &&
+        (page === null ? (
+          <Folders parent={folder} paths={folders} />
+        ) : (
+          <FoldersFirst folder={folder} folders={folders} page={page} />
+        ))}
       <ul class="list files">
         {capsules.map((capsule, at) => (
           <li key={capsule.path}>
@@ -41,6 +49,14 @@ export function FileList({ folder, folders, capsules, selection }: Props) {
       </ul>
     </>
   );
+}
+
+/** A listing mixes subfolders with the files by name. The summary of the folder's timeline names them all. */
+function FoldersFirst({ folder, folders, page }: Pick<Props, "folder" | "folders" | "page">) {
+  const { value } = useAnswer("query:media.timeline.v1", { path: folder, limit: 0 });
+  const all = new Set(value?.summary?.folders);
+  const others = folders.filter((path) => !all.has(path));
+  return <Folders parent={folder} paths={page === "first" ? [...all, ...others].sort() : others} />;
 }
 
 function FileLink({ capsule }: { capsule: Capsule }) {

@@ -160,6 +160,7 @@ function Photos({ folder, album, timeline, selection }: PhotosProps) {
           count={timeline.total}
           step={(by) => viewed.turnTo((beside(by) ?? open.photo).path)}
           remove={remove}
+          isRemoving={deletion.isBusy}
           begin={(task) => begin(task, open.photo)}
           isCovered={form !== null}
           close={viewed.close}

@@ -12,7 +12,7 @@ import {
   type Timeline,
 } from "../../capsules/timeline.ts";
 import { number, plain } from "../../words.ts";
-import { Jump } from "./jump.tsx";
+import { Jump, useIsUnderJump } from "./jump.tsx";
 import { Thumbnail } from "./thumbnail.tsx";
 
 /** Rows exist so far beyond the screen, so that Tab finds the next one. */
@@ -45,6 +45,7 @@ interface Props {
 export function Grid({ timeline, onScroll, focus, open, picking }: Props) {
   const grid = useRef<HTMLDivElement>(null);
   const { width, from, to } = useWindow(grid);
+  const isUnderJump = useIsUnderJump(grid);
   const layout = useMemo(
     () => layOut(width > 0 ? timeline.days : [], width),
     [timeline.days, width],
@@ -92,7 +93,7 @@ export function Grid({ timeline, onScroll, focus, open, picking }: Props) {
     });
   return (
     <>
-      {height > window.innerHeight && (
+      {height > window.innerHeight && isUnderJump && (
         <Jump
           days={timeline.days}
           at={rows[rowAt(rows, "top", from + BEYOND_PIXELS + STEP_PIXELS)]?.first ?? 0}

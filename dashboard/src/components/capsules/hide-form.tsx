@@ -9,11 +9,12 @@ import { HIDDEN, hidingPlaces } from "../../capsules/photo-folders.ts";
 import { useYou } from "../../people.ts";
 import { to } from "../../route.ts";
 import { change, useSender } from "../../send.ts";
+import { useSettled } from "../../settled.ts";
 import { count, plain } from "../../words.ts";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
+import { BatchForm } from "./batch-form.tsx";
 import { Named } from "./copies.tsx";
 import { Traces } from "./move-form.tsx";
-import { Report } from "./report.tsx";
 
 interface Props {
   choice: Choice;
@@ -32,15 +33,16 @@ export function HideForm({ choice, sharedCopies, close }: Props) {
   const copies = withCopies ? sharedCopies.map((path) => ({ path })) : [];
   const files = [...(choice.files ?? []), ...copies];
   const batch = useBatch("Hid");
-  const { progress } = batch;
+  // This form takes the place of the one that makes a private folder.
+  const [hadPlace] = useState(places.length > 0);
+  const isSettled = useSettled(places.length);
   const [target, setTarget] = useState("");
   const hide = async (path: string) => {
     const step = await change("action:vdfs.hide.v1", { path, folder: place ?? null });
     setTarget(folderOf(step.to));
     return step;
   };
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const start = async () => {
     const tally = await batch.run(
       async () => files,
       ({ path }) => stepsOfFile(hide(path)),
@@ -48,86 +50,73 @@ export function HideForm({ choice, sharedCopies, close }: Props) {
     if (tally !== null) Album.drop(tally.done);
   };
   const wasShared = files.some(({ path }) => !access.isPrivate(path));
-  const isOver = progress.state === "over";
-  const isOpen = places.length > 0 && !batch.isBusy && !isOver;
+  if (places.length === 0) return <NoPrivateFolder close={close} />;
   return (
-    <form class="card" onSubmit={submit}>
-      {places.length === 0 && <NoPrivateFolder />}
-      {isOpen && (
-        <>
-          <p>
-            This moves {count(files.length, "file")} to a private folder. Whoever may open that
-            folder can still see it there.
-          </p>
-          {places.map((folder) => (
-            <label key={folder} class="check">
-              <input
-                type="radio"
-                name="place"
-                required
-                checked={folder === place}
-                onChange={() => setPlace(folder)}
-              />
-              {plain(folder + HIDDEN)}
-            </label>
-          ))}
-          {sharedCopies.length > 0 && (
-            <div class="copies">
-              <Named
-                paths={sharedCopies}
-                one="other copy is in a shared folder"
-                many="other copies are in shared folders"
-              />
-              <label class="check">
-                <input
-                  type="checkbox"
-                  checked={withCopies}
-                  onChange={(event) => setWithCopies(event.currentTarget.checked)}
-                />
-                Hide the copies too
-              </label>
-            </div>
-          )}
-        </>
-      )}
-      <Report batch={batch} />
-      {isOver && wasShared && <Traces folder={choice.folder} />}
-      {!batch.isBusy && (
-        <div class="buttons">
-          {isOpen && <button type="submit">Hide it</button>}
-          <button type="button" onClick={close}>
-            {isOver ? "Done" : "Cancel"}
-          </button>
-          {isOver && target !== "" && <a href={to.capsule(target)}>Open {plain(target)}</a>}
+    <BatchForm
+      batch={batch}
+      label="Hide"
+      submits="Hide it"
+      start={start}
+      close={close}
+      isOff={!hadPlace && !isSettled}
+      notes={wasShared && <Traces folder={choice.folder} />}
+      links={target !== "" && <a href={to.capsule(target)}>Open {plain(target)}</a>}
+    >
+      <p>
+        This moves {count(files.length, "file")} to a private folder. Whoever may open that folder
+        can still see it there.
+      </p>
+      {places.map((folder) => (
+        <label key={folder} class="check">
+          <input
+            type="radio"
+            name="place"
+            required
+            checked={folder === place}
+            onChange={() => setPlace(folder)}
+          />
+          {plain(folder + HIDDEN)}
+        </label>
+      ))}
+      {sharedCopies.length > 0 && (
+        <div class="copies">
+          <Named
+            paths={sharedCopies}
+            one="other copy is in a shared folder"
+            many="other copies are in shared folders"
+          />
+          <label class="check">
+            <input
+              type="checkbox"
+              checked={withCopies}
+              onChange={(event) => setWithCopies(event.currentTarget.checked)}
+            />
+            Hide the copies too
+          </label>
         </div>
       )}
-    </form>
+    </BatchForm>
   );
 }
 
-function NoPrivateFolder() {
+function NoPrivateFolder({ close }: { close: () => void }) {
   const you = useYou();
-  const { sending, send } = useSender();
+  const sender = useSender();
   return (
-    <>
+    <Form
+      label="Private folder"
+      submits="Make my private folder"
+      done={null}
+      sender={sender}
+      isOff={!you}
+      close={close}
+      // The sheet stays open, and goes on to hide the photo.
+      save={() => sender.send("action:person.home.v1", {}).then(() => false)}
+    >
       <p>
         A hidden photo goes to your private folder, and you have none yet.{" "}
         {!you && <a href={to.connect}>Sign in as a person to get one.</a>}
       </p>
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      {you && (
-        <div class="buttons">
-          <button
-            type="button"
-            disabled={sending.state === "waiting"}
-            onClick={() => send("action:person.home.v1", {})}
-          >
-            Make my private folder
-          </button>
-        </div>
-      )}
-    </>
+    </Form>
   );
 }

@@ -1,7 +1,11 @@
-import { useMemo, useState } from "preact/hooks";
+import type { RefObject } from "preact";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { type Day, noonOf } from "../../capsules/timeline.ts";
 
 const monthFormat = new Intl.DateTimeFormat(undefined, { month: "short" });
+
+/** The picker floats within this distance of the bottom of the window, also above a selection bar. */
+const REACH_PIXELS = 240;
 
 const yearOf = (day: Day) => day.date.slice(0, 4);
 const monthOf = (day: Day) => day.date.slice(0, 7);
@@ -53,6 +57,20 @@ export function Jump({ days, at, scrollTo }: Props) {
       </select>
     </div>
   );
+}
+
+/** Whether the picker would lie on the grid, and not on the text above it. */
+export function useIsUnderJump(grid: RefObject<HTMLElement | null>): boolean {
+  const [isSo, setSo] = useState(false);
+  useEffect(() => {
+    const observer = new IntersectionObserver(
+      (changes) => setSo(changes.at(-1)?.isIntersecting === true),
+      { rootMargin: `0px 0px -${REACH_PIXELS}px` },
+    );
+    if (grid.current) observer.observe(grid.current);
+    return () => observer.disconnect();
+  }, []);
+  return isSo;
 }
 
 function firstOfEach(days: Day[], periodOf: (day: Day) => string): Day[] {

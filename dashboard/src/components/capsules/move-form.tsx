@@ -6,10 +6,11 @@ import { isComplete, useBatch } from "../../capsules/batch.ts";
 import type { Choice } from "../../capsules/choice.ts";
 import { hides, NeedsConsent, objectionTo, planMoves, stepsOf } from "../../capsules/moves.ts";
 import { commonFolder, folderOf, lacksName, nameIn, within } from "../../capsules/path.ts";
+import { inboxOf } from "../../capsules/photo-folders.ts";
 import { go, to } from "../../route.ts";
 import { count, plain } from "../../words.ts";
+import { BatchForm } from "./batch-form.tsx";
 import { PathField } from "./path-field.tsx";
-import { Report } from "./report.tsx";
 
 const OFFERED_MAX = 8;
 
@@ -20,12 +21,8 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
   const batch = useBatch("Moved");
   const { progress } = batch;
   const [typed, setTyped] = useState(files ? "" : nameIn(folder));
-  // The timeline of all photos is no folder that a person thinks of.
-  const here = folder === "/" ? commonFolder((files ?? []).map(({ path }) => path)) : null;
-  const target = within(files ? (here ?? folder) : folderOf(folder), typed.trim()).replace(
-    /\/?$/,
-    "/",
-  );
+  const base = baseOf(choice);
+  const target = within(base, typed.trim()).replace(/\/?$/, "/");
   const isEmpty = typed.trim() === "";
   const isNameless = !isEmpty && lacksName(target);
   const isHiding = useRef(false);
@@ -40,65 +37,65 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
     isHiding.current = hides(plan);
     return plan.moves;
   };
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const start = async () => {
     const tally = await batch.run(prepare, (move) => stepsOf(move, { widen }));
     if (tally === null) return;
     Album.drop(tally.done);
     if (!files && !isHiding.current && isComplete(tally)) go(to.capsule(target));
   };
-  const isOpen = !batch.isBusy && progress.state !== "over";
-  return (
-    <form class="card" aria-label="Move" onSubmit={submit}>
-      {isOpen && (
-        <>
-          <PathField
-            label={files ? "Name of a subfolder, or a path from /" : "New name, or a path from /"}
-            value={typed}
-            onInput={setTyped}
-          />
-          {files ? (
-            <Places folder={folder} choose={setTyped} />
-          ) : (
-            <small>
-              Grants, snapshots and other people's private folders stay at the old path.
-            </small>
-          )}
-          <div aria-live="polite">
-            {isNameless && <p class="problem">Each folder in the path needs a name.</p>}
-            {!isNameless && !isEmpty && (
-              <p class="soft">
-                {plain(target)} is {access.isPrivate(target) ? "private" : "not private"}.
-              </p>
-            )}
-            {files && access.isPrivate(target) && !access.isPrivate(folder) && (
-              <small>
-                A photo's previews and its raw, JSON, XMP and Live Photo files move with it.
-              </small>
-            )}
-          </div>
-        </>
-      )}
-      <Report batch={batch} />
-      {progress.state === "over" && !files && !isComplete(progress.tally) && (
-        <p class="soft">To finish, move the folder to the same place again.</p>
-      )}
-      {progress.state === "over" && isHiding.current && <Traces folder={folder} />}
-      {!batch.isBusy && (
-        <div class="buttons">
-          {isOpen && (
-            <button type="submit" disabled={isEmpty || isNameless || (!files && target === folder)}>
-              {verbFor(choice, asked)}
-            </button>
-          )}
-          <button type="button" onClick={close}>
-            {isOpen ? "Cancel" : "Done"}
-          </button>
-          {!isOpen && <a href={to.capsule(target)}>Open {plain(target)}</a>}
-        </div>
-      )}
-    </form>
+  const isUnfinished = progress.state === "over" && !files && !isComplete(progress.tally);
+  const notes = (
+    <>
+      {isUnfinished && <p class="soft">To finish, move the folder to the same place again.</p>}
+      {isHiding.current && <Traces folder={folder} />}
+    </>
   );
+  return (
+    <BatchForm
+      batch={batch}
+      label="Move"
+      submits={verbFor(choice, asked)}
+      start={start}
+      close={close}
+      isOff={isEmpty || isNameless || (!files && target === folder)}
+      notes={notes}
+      links={<a href={to.capsule(target)}>Open {plain(target)}</a>}
+    >
+      <PathField
+        label={files ? "Name of a subfolder, or a path from /" : "New name, or a path from /"}
+        value={typed}
+        onInput={setTyped}
+      />
+      {files ? (
+        <Places folder={base} choose={setTyped} />
+      ) : (
+        <small>
+          Permissions, snapshots and other people's private folders stay at the old path.
+        </small>
+      )}
+      <div aria-live="polite">
+        {isNameless && <p class="problem">Each folder in the path needs a name.</p>}
+        {!isNameless && !isEmpty && (
+          <p class="soft">
+            {plain(target)} is {access.isPrivate(target) ? "private" : "not private"}.
+          </p>
+        )}
+        {files && access.isPrivate(target) && !access.isPrivate(folder) && (
+          <small>
+            A photo's previews and its raw, JSON, XMP and Live Photo files move with it.
+          </small>
+        )}
+      </div>
+    </BatchForm>
+  );
+}
+
+/** The folder in which a typed name is meant. The timeline of all photos is no folder that a person thinks of. */
+function baseOf({ folder, files }: Choice): string {
+  if (!files) return folderOf(folder);
+  const paths = files.map(({ path }) => path);
+  if (folder !== "/" || paths.every((path) => folderOf(path) === "/")) return folder;
+  return inboxOf(commonFolder(paths) ?? folder);
 }
 
 function verbFor({ files }: Choice, asked: NeedsConsent | null): string {

@@ -29,7 +29,13 @@ export function Side(props: Props) {
         {bytes !== undefined && <span class="soft">{size(bytes)}</span>}
       </div>
       {/* A stream that breaks has no reason, and a transform may fail behind the part that is shown. */}
-      {failure == null ? <ByKind {...props} /> : <Unread error={new Error(failure)} />}
+      {isRaw && !mayRead ? (
+        <p class="soft">You may not read the original.</p>
+      ) : failure == null ? (
+        <ByKind {...props} />
+      ) : (
+        <Unread error={new Error(failure)} />
+      )}
       {mayRead && failure == null && (
         <div class="buttons">
           <Download start={() => download(capsule.path, isRaw)} />

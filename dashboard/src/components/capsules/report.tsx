@@ -1,12 +1,13 @@
 import { type Batch, type Tally, unreported } from "../../capsules/batch.ts";
 import { useCell } from "../../cell.ts";
-import { Unanswered } from "../../send.ts";
 import { count, number, plain } from "../../words.ts";
+import { Failure } from "../failure.tsx";
 import { Some } from "../some.tsx";
 import { Unread } from "./unread.tsx";
 
 /** The progress of a batch, and then its outcome. */
-export function Report({ batch: { did, progress, isBusy, stop } }: { batch: Batch }) {
+export function Report({ batch, mayStop }: { batch: Batch; mayStop?: boolean }) {
+  const { did, progress, isBusy, stop } = batch;
   return (
     <>
       {isBusy && (
@@ -20,7 +21,7 @@ export function Report({ batch: { did, progress, isBusy, stop } }: { batch: Batc
           ) : (
             <progress aria-label="Preparing" />
           )}
-          <button type="button" onClick={stop}>
+          <button type="button" disabled={!mayStop} onClick={stop}>
             Stop
           </button>
         </div>
@@ -62,12 +63,9 @@ function Outcome({ did, tally: { total, done, failures } }: { did: string; tally
         {(shown) => (
           <ul class="named">
             {shown.map(({ path, error }) => (
-              <li key={path} class="problem">
+              <li key={path}>
                 {plain(path)}
-                <small>
-                  {error instanceof Unanswered && "This may or may not have gone through. "}
-                  {plain(error.message)}
-                </small>
+                <Failure sending={{ state: "failed", error, isBack: false }} />
               </li>
             ))}
           </ul>

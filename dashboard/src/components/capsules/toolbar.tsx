@@ -6,6 +6,7 @@ import { go, to } from "../../route.ts";
 import { PrivateNote } from "../people/private-note.tsx";
 import { SharedNote } from "../people/shared-note.tsx";
 import { Picker, ROLL, useIntake } from "./add-files.tsx";
+import { CameraRemoval } from "./camera-removal.tsx";
 import { Download } from "./download.tsx";
 import { PathField } from "./path-field.tsx";
 import { type Task, TaskForm } from "./task-form.tsx";
@@ -80,6 +81,7 @@ export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }:
           )}
         </div>
       )}
+      {hasOptions && access.may("delete", folder) && <CameraRemoval folder={folder} />}
       {access.may("list", folder) && <SharedNote folder={folder} />}
       <PrivateNote folder={folder} />
       {refusal}

@@ -7,7 +7,7 @@ import { folderOf } from "../../capsules/path.ts";
 import { to } from "../../route.ts";
 import { change } from "../../send.ts";
 import { count, plain } from "../../words.ts";
-import { Report } from "./report.tsx";
+import { BatchForm } from "./batch-form.tsx";
 
 /** Puts hidden photos back where they were. */
 export function UnhideForm({ choice, close }: { choice: Choice; close: () => void }) {
@@ -19,37 +19,31 @@ export function UnhideForm({ choice, close }: { choice: Choice; close: () => voi
     setFolders((known) => [...new Set([...known, folderOf(step.to)])]);
     return step;
   };
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const start = async () => {
     const tally = await batch.run(
       async () => files,
       ({ path }) => stepsOfFile(unhide(path)),
     );
     if (tally !== null) Album.drop(tally.done);
   };
-  const isOpen = batch.progress.state === "idle";
+  const links = folders.map((folder) => (
+    <a key={folder} href={to.capsule(folder)}>
+      Open {plain(folder)}
+    </a>
+  ));
   return (
-    <form class="card" onSubmit={submit}>
-      {isOpen && (
-        <p>
-          This puts {count(files.length, "file")} back, and everyone who can open the old folder
-          sees it again.
-        </p>
-      )}
-      <Report batch={batch} />
-      {!batch.isBusy && (
-        <div class="buttons">
-          {isOpen && <button type="submit">Put it back</button>}
-          <button type="button" onClick={close}>
-            {isOpen ? "Cancel" : "Done"}
-          </button>
-          {folders.map((folder) => (
-            <a key={folder} href={to.capsule(folder)}>
-              Open {plain(folder)}
-            </a>
-          ))}
-        </div>
-      )}
-    </form>
+    <BatchForm
+      batch={batch}
+      label="Unhide"
+      submits="Put it back"
+      start={start}
+      close={close}
+      links={links}
+    >
+      <p>
+        This puts {count(files.length, "file")} back, and everyone who can open the old folder sees
+        it again.
+      </p>
+    </BatchForm>
   );
 }

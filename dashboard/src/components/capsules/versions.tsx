@@ -7,6 +7,7 @@ import { folderOf, nameIn, subfolderOf } from "../../capsules/path.ts";
 import type { DeletedFolder, Version } from "../../capsules/types.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
+import { useSettled } from "../../settled.ts";
 import { plain, size } from "../../words.ts";
 import { Allowed } from "../allowed.tsx";
 import { Empty } from "../empty.tsx";
@@ -28,7 +29,7 @@ interface Props {
   /** Stands above a list that has versions. */
   children: ComponentChildren;
   /** Shows a folder that was deleted as a whole. Without this, its files are listed. */
-  showFolder?: (folder: DeletedFolder) => ComponentChildren;
+  showFolder?: (folder: DeletedFolder, isOffered: boolean) => ComponentChildren;
 }
 
 /** The versions of a file or folder that are in the trash. */
@@ -46,6 +47,10 @@ export function Versions({ path, exact = false, children, showFolder }: Props) {
   const versions = value?.versions ?? [];
   const folders = value?.folders ?? [];
   const isEmpty = versions.length + folders.length === 0;
+  // When a row goes, the next one moves under the pointer.
+  const isSettled = useSettled(
+    [...folders, ...versions].map((it) => it.path + it.deleted_us).join(),
+  );
   return (
     <>
       {!exact && <Problem error={error} />}
@@ -64,13 +69,13 @@ export function Versions({ path, exact = false, children, showFolder }: Props) {
       )}
       {!isEmpty && children}
       <ul class="list versions">
-        {showFolder && folders.map(showFolder)}
+        {showFolder && folders.map((folder) => showFolder(folder, isSettled))}
         {versions.map((version) => (
           <Item
             key={`${version.path} ${version.id} ${version.deleted_us}`}
             version={version}
             shown={exact ? folderOf(path) : path}
-            isOffered={version.path !== swapped}
+            isOffered={isSettled && version.path !== swapped}
             onSwapped={setSwapped}
           />
         ))}
@@ -92,7 +97,7 @@ interface ItemProps {
 function Item({ version, shown, isOffered, onSwapped }: ItemProps) {
   const { path, id, size: bytes, deleted_us, until_us, replaced } = version;
   const [isHidden, setHidden] = useState(false);
-  const { sending, send } = useSender<typeof UNDELETE>(({ capsules, hidden = 0 }) => {
+  const { sending, isBusy, send } = useSender<typeof UNDELETE>(({ capsules, hidden = 0 }) => {
     setHidden(hidden > 0);
     if (replaced && capsules > 0) onSwapped(path);
   });
@@ -123,7 +128,7 @@ function Item({ version, shown, isOffered, onSwapped }: ItemProps) {
         {isHidden && (
           <p class="attention" role="alert">
             This file has been hidden. Others would see it again in {plain(folderOf(path))}.{" "}
-            <button type="button" class="quiet" onClick={() => restore(true)}>
+            <button type="button" class="quiet" disabled={isBusy} onClick={() => restore(true)}>
               Restore it anyway
             </button>
           </p>
@@ -131,11 +136,7 @@ function Item({ version, shown, isOffered, onSwapped }: ItemProps) {
         <Failure sending={sending} />
       </div>
       <Allowed to="put" at={path}>
-        <button
-          type="button"
-          disabled={!isOffered || sending.state === "waiting"}
-          onClick={() => restore(false)}
-        >
+        <button type="button" disabled={!isOffered || isBusy} onClick={() => restore(false)}>
           {replaced ? "Restore this version" : "Restore"}
         </button>
       </Allowed>

@@ -18,6 +18,7 @@ import { folderOf, nameIn } from "../../capsules/path.ts";
 import type { Photo } from "../../capsules/photo.ts";
 import { isHidden } from "../../capsules/photo-folders.ts";
 import { number, plain } from "../../words.ts";
+import { Confirmation } from "../confirmation.tsx";
 import { Download } from "./download.tsx";
 import { PhotoDetails } from "./photo-details.tsx";
 import { takenWords } from "./photo-facts.tsx";
@@ -33,6 +34,8 @@ interface Props {
   count: number;
   step: (by: number) => void;
   remove: (hasTrash: boolean) => void;
+  /** The next photo is in view by now, and the second half of a double tap must not delete it. */
+  isRemoving: boolean;
   begin: (task: Task) => void;
   /** Whether the form of a task lies above the viewer, and so owns the keys. */
   isCovered: boolean;
@@ -48,6 +51,7 @@ export function Viewer({
   count,
   step,
   remove,
+  isRemoving,
   begin,
   isCovered,
   close,
@@ -65,7 +69,9 @@ export function Viewer({
   useLayoutEffect(() => setUnwanted(null), [photo.path]);
   const isUnwanted = unwanted === photo.path;
   const hasTrash = useHasTrash(photo.path);
-  const askOrRemove = () => setUnwanted(photo.path);
+  const askOrRemove = () => {
+    if (!isRemoving) setUnwanted(photo.path);
+  };
   // A quick press comes before the node has said whether there is a trash.
   useLayoutEffect(() => {
     if (!isUnwanted || !hasTrash) return;
@@ -124,7 +130,7 @@ export function Viewer({
           start={() => download(photo.path)}
         />
         {mayRemove && (
-          <button type="button" onClick={askOrRemove}>
+          <button type="button" aria-disabled={isRemoving} onClick={askOrRemove}>
             <Trash2 {...ICON} />
             Delete
           </button>
@@ -158,14 +164,15 @@ export function Viewer({
       </div>
       <div class="viewer-notes">
         {isUnwanted && hasTrash === false && (
-          <div class="buttons" role="alert">
-            <span>This cannot be undone here.</span>
-            <button type="button" onClick={() => setUnwanted(null)}>
-              Keep it
-            </button>
-            <button type="button" class="problem" onClick={() => remove(false)}>
-              Delete it anyway
-            </button>
+          <div role="alert">
+            <Confirmation
+              confirms="Delete it anyway"
+              isOff={isRemoving}
+              confirm={() => remove(false)}
+              keep={() => setUnwanted(null)}
+            >
+              <p>This cannot be undone here.</p>
+            </Confirmation>
           </div>
         )}
         {children}

@@ -2,6 +2,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { usePhoneOrigin } from "../../members.ts";
 import { isAtHome } from "../../moving/addresses.ts";
 import { useSender } from "../../send.ts";
+import { useSettled } from "../../settled.ts";
 import { OnlyLocal } from "../allowed.tsx";
 import { Command } from "../command.tsx";
 import { Failure } from "../failure.tsx";
@@ -21,6 +22,7 @@ export function NewLink(props: Props) {
   const card = useRef<HTMLElement>(null);
   // The form that had the focus is gone.
   useEffect(() => card.current?.focus(), []);
+  const isSettled = useSettled();
   const link = `${origin ?? location.origin}/#token=${props.token}`;
   return (
     <section ref={card} class="card secret" tabIndex={-1} aria-label={props.title}>
@@ -36,7 +38,7 @@ export function NewLink(props: Props) {
       )}
       {origin === null && <small>This link works only on the node's own machine.</small>}
       <div class="buttons">
-        <button type="button" onClick={props.close}>
+        <button type="button" disabled={!isSettled} onClick={props.close}>
           Done
         </button>
       </div>
@@ -62,7 +64,7 @@ export function WhereItWorks() {
 
 /** Says that no phone reaches the node, and offers to change that. */
 export function Unreachable({ secret = "link" }: { secret?: "link" | "password" }) {
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   if (usePhoneOrigin() !== null) return null;
   const listen = { key: "http.listen", value: `0.0.0.0:${location.port || 80}` };
   return (
@@ -83,7 +85,7 @@ export function Unreachable({ secret = "link" }: { secret?: "link" | "password" 
           <OnlyLocal task="change that">
             <button
               type="button"
-              disabled={sending.state === "waiting"}
+              disabled={isBusy}
               onClick={() => send("action:config.set.v1", listen)}
             >
               Listen on the network

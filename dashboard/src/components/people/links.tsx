@@ -1,9 +1,13 @@
 import { contentsOf, type SharedLink } from "../../links.ts";
+import { useTitles } from "../../titles/store.ts";
 import { plain } from "../../words.ts";
 import { End } from "./holders.tsx";
 import { Revocable } from "./revocable.tsx";
 
 export function Links({ links }: { links: SharedLink[] }) {
+  const titles = useTitles();
+  const makerOf = ({ creator, creator_key }: SharedLink) =>
+    creator ? `Link by ${titles.person(creator_key ?? "", creator)}` : "Link";
   return (
     <ul class="list padded">
       {links.map((link) => (
@@ -16,7 +20,7 @@ export function Links({ links }: { links: SharedLink[] }) {
               : send("action:share.revoke.v1", { id: link.id })
           }
         >
-          <b>{link.token ?? (link.creator ? `Link by ${link.creator}` : "Link")}</b>
+          <b>{link.token ?? makerOf(link)}</b>
           <small>
             {plain(contentsOf(link))}
             {!link.has_ended && (

@@ -6,7 +6,7 @@ import { useLinks } from "../../links.ts";
 import { DAY_SECONDS } from "../../people.ts";
 import { useSender } from "../../send.ts";
 import { count, plain } from "../../words.ts";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Lifetime } from "./lifetime.tsx";
 import { NewLink, Unreachable, WhereItWorks } from "./link.tsx";
 import { Links } from "./links.tsx";
@@ -23,16 +23,17 @@ export function ShareForm({ choice, close }: { choice: Choice; close: () => void
   const [positions, setPositions] = useState(false);
   const shared = useLinks(folder);
   const [seconds, setSeconds] = useState(7 * DAY_SECONDS);
-  const { sending, send } = useSender<typeof CREATE>();
+  const { sending, isBusy, send } = useSender<typeof CREATE>();
   const title = `The link to ${paths ? count(paths.length, "file") : plain(nameIn(folder))}`;
-  const share = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const share = async () => {
     await send(CREATE, {
       folder,
       ttl_seconds: seconds,
       ...(positions && { positions }),
       ...(paths && { paths }),
     });
+    // The new link takes the place of the form, so nothing closes.
+    return false;
   };
   const isPrivate = sending.state === "failed" && hasCause(sending.error, "private-folder");
   if (paths && paths.length > PATHS_MAX) {
@@ -58,7 +59,14 @@ export function ShareForm({ choice, close }: { choice: Choice; close: () => void
           close={close}
         />
       ) : (
-        <form class="card" onSubmit={share}>
+        <Form
+          label="Share"
+          submits="Create the link"
+          done={null}
+          sender={{ sending: isPrivate ? { state: "idle" } : sending, isBusy }}
+          save={share}
+          close={close}
+        >
           <Unreachable />
           <p>
             {paths
@@ -79,24 +87,12 @@ export function ShareForm({ choice, close }: { choice: Choice; close: () => void
             <Unremovable choice={choice} />
           </div>
           <Lifetime seconds={seconds} set={setSeconds} />
-          <div aria-live="polite">
-            {isPrivate ? (
-              <p class="soft">
-                This folder is private. Only the people it is reserved for can share it.
-              </p>
-            ) : (
-              <Failure sending={sending} />
-            )}
-          </div>
-          <div class="buttons">
-            <button type="submit" disabled={sending.state === "waiting"}>
-              Create the link
-            </button>
-            <button type="button" onClick={close}>
-              Cancel
-            </button>
-          </div>
-        </form>
+          {isPrivate && (
+            <p class="soft" role="alert">
+              This folder is private. Only the people it is reserved for can share it.
+            </p>
+          )}
+        </Form>
       )}
       <Links links={shared.value?.links ?? []} />
     </div>

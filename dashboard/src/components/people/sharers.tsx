@@ -5,7 +5,7 @@ import { useSender } from "../../send.ts";
 import { useTitles } from "../../titles/store.ts";
 import { plain } from "../../words.ts";
 import { PathField } from "../capsules/path-field.tsx";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Revocable } from "./revocable.tsx";
 
 /** Lists the members who may make links, and lets an owner add one. */
@@ -47,9 +47,8 @@ function AllowForm({ members, close }: { members: Holder[]; close: () => void })
   const titles = useTitles();
   const [key, setKey] = useState(members[0]?.key);
   const [folder, setFolder] = useState("");
-  const { sending, send } = useSender();
-  const allow = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const sender = useSender();
+  const allow = async () => {
     const prefix = `/${folder.trim().replace(/^\/|\/$/g, "")}`;
     const member = members.find((it) => it.key === key);
     const endsUs = member?.ends_us ?? 0;
@@ -59,18 +58,25 @@ function AllowForm({ members, close }: { members: Holder[]; close: () => void })
       new Access(member).sharing.some(
         (it) => it.prefix === prefix && (it.expires_us ?? 0) === endsUs,
       );
-    if (exists) return close();
-    const granted = await send("action:grant.add.v1", {
+    if (exists) return true;
+    return sender.send("action:grant.add.v1", {
       subject: `key:${key}`,
       program: "sys",
       method: "share",
       prefix,
       expires_us: endsUs,
     });
-    if (granted !== null) close();
   };
   return (
-    <form class="card" onSubmit={allow}>
+    <Form
+      label="Let someone share"
+      submits="Allow sharing"
+      done="They can share now."
+      sender={sender}
+      save={allow}
+      close={close}
+      isOff={folder.trim() === ""}
+    >
       <label class="field">
         <span>Who</span>
         <select value={key} onChange={(event) => setKey(event.currentTarget.value)}>
@@ -83,17 +89,6 @@ function AllowForm({ members, close }: { members: Holder[]; close: () => void })
       </label>
       <PathField label="Folder, like /photos/ben" value={folder} onInput={setFolder} />
       <p class="soft">They can make links to all files in it that they can open.</p>
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <div class="buttons">
-        <button type="submit" disabled={sending.state === "waiting" || folder.trim() === ""}>
-          Allow sharing
-        </button>
-        <button type="button" onClick={close}>
-          Cancel
-        </button>
-      </div>
-    </form>
+    </Form>
   );
 }

@@ -7,8 +7,7 @@ import type { Reading, Source } from "../../receipts/reading.ts";
 import { FIELDS, type Field, type Receipt, textIn } from "../../receipts/receipt.ts";
 import { period } from "../../receipts/words.ts";
 import { capital, plain } from "../../words.ts";
-import { Allowed } from "../allowed.tsx";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 
 const NAME_CHARS_MAX = 120;
 const CATEGORIES =
@@ -22,17 +21,19 @@ export function Fields({ receipt, sources }: { receipt: Receipt; sources: Readin
   const [fault, setFault] = useState<{ field: Field; words: string } | null>(null);
   const { correction } = receipt;
   const isIgnored = correction.ignore === true;
-  const submit = async (form: HTMLFormElement) => {
+  const save = async () => {
     const fields: JsonObject = {};
     for (const [field, typed] of edits) {
       const value = readField(field, typed);
       if (value instanceof Error) {
-        form.querySelector<HTMLElement>(`[name=${field}]`)?.focus();
+        document.querySelector<HTMLElement>(`.receipts [name=${field}]`)?.focus();
         return setFault({ field, words: value.message });
       }
       fields[field] = value;
     }
-    if (await correct(fields)) setEdits(new Map());
+    const isSaved = await correct(fields);
+    if (isSaved) setEdits(new Map());
+    return isSaved;
   };
   const edit = (field: Field, text: string) => {
     setEdits(new Map(edits).set(field, text));
@@ -42,55 +43,55 @@ export function Fields({ receipt, sources }: { receipt: Receipt; sources: Readin
     const text = (receipt.isPending && textIn(correction[field])) || receipt[field];
     return field === "total" || field === "tax" ? writeDecimal(text) : text;
   };
+  const inputs = FIELDS.map((field) => (
+    <Input
+      key={field}
+      field={field}
+      value={edits.get(field) ?? stored(field)}
+      hint={hintFor(edits.get(field), field in correction, sources[field])}
+      fault={fault?.field === field ? fault.words : null}
+      isReadOnly={isBusy || !mayCorrect}
+      edit={edit}
+    />
+  ));
+  if (!mayCorrect) {
+    return (
+      <section class="card" aria-label="Values">
+        {inputs}
+        <p class="soft">You may not change this.</p>
+      </section>
+    );
+  }
   return (
-    <form
-      class="card"
-      aria-label="Values"
-      onSubmit={(event) => {
-        event.preventDefault();
-        void submit(event.currentTarget);
-      }}
+    <Form
+      label="Values"
+      submits="Save"
+      done="Saved."
+      sender={{ sending, isBusy }}
+      save={save}
+      isOff={edits.size === 0}
     >
-      {FIELDS.map((field) => (
-        <Input
-          key={field}
-          field={field}
-          value={edits.get(field) ?? stored(field)}
-          hint={hintFor(edits.get(field), field in correction, sources[field])}
-          fault={fault?.field === field ? fault.words : null}
-          isReadOnly={isBusy || !mayCorrect}
-          edit={edit}
-        />
-      ))}
+      {inputs}
       <datalist id="categories">
         {CATEGORIES.split(" ").map((name) => (
           <option key={name} value={name} />
         ))}
       </datalist>
-      <Allowed to="put" at={receipt.path} otherwise="You may not change this.">
-        <div class="buttons">
-          <button type="submit" disabled={isBusy || edits.size === 0}>
-            Save
+      <div class="buttons">
+        <button
+          type="button"
+          disabled={isBusy}
+          onClick={() => correct({ ignore: isIgnored ? null : true })}
+        >
+          {isIgnored ? "Count it again" : "Leave it out"}
+        </button>
+        {Object.keys(correction).some((name) => name !== "content") && (
+          <button type="button" class="quiet" disabled={isBusy} onClick={undo}>
+            Undo corrections
           </button>
-          <button
-            type="button"
-            disabled={isBusy}
-            onClick={() => correct({ ignore: isIgnored ? null : true })}
-          >
-            {isIgnored ? "Count it again" : "Leave it out"}
-          </button>
-          {Object.keys(correction).some((name) => name !== "content") && (
-            <button type="button" class="quiet" disabled={isBusy} onClick={undo}>
-              Undo corrections
-            </button>
-          )}
-        </div>
-      </Allowed>
-      <div aria-live="polite">
-        {sending.state === "done" && edits.size === 0 && <small>Saved.</small>}
-        <Failure sending={sending} />
+        )}
       </div>
-    </form>
+    </Form>
   );
 }
 

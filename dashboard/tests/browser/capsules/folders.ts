@@ -56,6 +56,16 @@ export function folders(shelf: Shelf): void {
     await page.getByText("59.txt").waitFor();
   });
 
+  test("subfolders come first, wherever their names sort", async (t) => {
+    await shelf.put("/many/zsub/a.txt", "");
+    const page = await shelf.open(t, "#/files/many/");
+    const subfolder = page.getByRole("link", { name: "zsub" });
+    await subfolder.waitFor();
+    await page.getByRole("link", { name: "Next page" }).click();
+    await page.getByText("60.txt").waitFor();
+    await subfolder.waitFor({ state: "detached" });
+  });
+
   test("renaming replaces nothing, and removing asks first", async (t) => {
     for (const name of ["a", "b"]) await shelf.put(`/notes/${name}`, name);
     const page = await shelf.open(t, "#/files/notes/a", "phone");
@@ -103,7 +113,7 @@ export function folders(shelf: Shelf): void {
     await page.getByText("This folder is empty").waitFor();
     await choose(page, [["a.txt", "secret"]]);
     await page.locator(".files").getByText("a.txt").click();
-    await page.getByText("which requires the grant sys/get_raw").waitFor();
+    await page.getByText("You may not read the original.").waitFor();
     assert.equal(await page.locator("pre").innerText(), "SECRET");
     assert.equal(await page.locator(".old, .notice").count(), 0);
     await page.goto(`${node.address}/#/files/other/`);

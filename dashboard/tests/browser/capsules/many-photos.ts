@@ -35,6 +35,10 @@ export function manyPhotos(world: MadeUpWorld): void {
     await page.getByRole("button", { name: "Select", exact: true }).click();
     await page.getByRole("button", { name: "Select all", exact: true }).click();
     await page.getByText("50,000 selected").waitFor();
+    // In so low a window, the picker would cover what stands above the grid.
+    await page.setViewportSize({ width: 390, height: 320 });
+    await page.evaluate(() => window.scrollTo(0, 0));
+    await page.getByLabel("Go to a month").waitFor({ state: "detached" });
   });
 }
 

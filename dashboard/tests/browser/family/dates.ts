@@ -33,7 +33,7 @@ export function dates(family: Family): void {
     await page.getByLabel("Taken on").fill("1950-03-02");
     await checkPage(page);
     await press(page, "Save the date");
-    await page.locator(".viewer-title", { hasText: /^2 March 1950.*3 of 3 · gran.jpg$/ }).waitFor();
+    await page.locator(".viewer-title", { hasText: /^2 March 19503 of 3 · gran.jpg$/ }).waitFor();
     await page.goBack();
     await find(page, "March 1950");
     await page.getByText("To find pictures by date, write it like").waitFor();

@@ -48,6 +48,9 @@ export function tidying(family: Family): void {
     await press(page, "Add again: renamed.jpg");
     await page.getByText("1 of 1 file added.").waitFor();
     assert.deepEqual(await family.tree("/roll/"), ["/roll/renamed.jpg"]);
+    for (const button of ["Options", "Make it an ordinary folder…", "Make it ordinary"])
+      await press(page, button);
+    await page.getByText("It is an ordinary folder now.").waitFor();
   });
 
   test("a folder is renamed with its subfolders, replaces nothing, and goes to the trash", async (t) => {
@@ -96,7 +99,7 @@ export function tidying(family: Family): void {
     await family.node.call("action:share.create.v1", { folder: "/feast" });
     const page = await family.phoneOf("ben", t, "#/files/clinic/");
     await typeNewPath(page, "feast/more");
-    await press(page, "Move the folder");
+    await page.getByRole("button", { name: "Move the folder" }).dblclick({ delay: 100 });
     await page.getByText("a link shares the new place").waitFor();
     assert.deepEqual(await family.tree("/feast/"), ["/feast/b.jpg"]);
     await checkPage(page);

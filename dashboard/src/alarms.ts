@@ -1,8 +1,11 @@
 // Alarms as the node returns them, and the form's draft of a rule.
 
 import { useAnswer } from "./answer.ts";
+import { freeId, idOf } from "./ids.ts";
+import { nameWords } from "./measure.ts";
 import { numberOf, writeDecimal } from "./numbers.ts";
 import type { Input, Schemas } from "./operations.ts";
+import { plain } from "./words.ts";
 
 export type Delivery = Schemas["AlarmDelivery"];
 export type Alarm = Schemas["AlarmShown"];
@@ -52,17 +55,27 @@ export function draftOf(alarm: Alarm): Draft {
 
 export function inputOf(draft: Draft): Input<"action:alarm.set.v1"> {
   const { series, above, below, silent, ...common } = draft;
-  if (draft.needs) return { ...common, name: nameOf(draft), replace: true };
+  if (draft.needs) return { ...common, replace: true };
   return {
     ...common,
     series,
     silent,
-    name: nameOf(draft),
     replace: true,
     // The node would read a text too, but does not know the reader's language.
     above: numberOf(above),
     below: numberOf(below),
   };
+}
+
+/** The id of a new alarm. If its name has no Latin letter, it is called after what it watches. */
+export function newIdOf({ name, needs, series }: Draft, taken: string[]): string {
+  const subject = needs ? "problems" : series.split("/").slice(1).join(" ");
+  return idOf(name) || freeId(idOf(subject) || "alarm", taken);
+}
+
+/** The node keeps no title for an alarm, so it goes by its id in words. */
+export function alarmWords(id: string): string {
+  return plain(nameWords(id));
 }
 
 /** Phone keyboards start with a capital, and people type spaces. */

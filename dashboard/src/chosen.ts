@@ -1,19 +1,23 @@
-// The series that the owner wants on the home page.
+// The series on the home page: the starred ones, and the first ones of each room.
 
 import { useRef } from "preact/hooks";
 import { usePolled } from "./answer.ts";
 import { call, type Freshness } from "./api.ts";
 import { firstChoice } from "./first.ts";
+import { byRoom } from "./rooms.ts";
 import { type Sending, useSender } from "./send.ts";
+import { useTitles } from "./titles/store.ts";
 import type { Reading } from "./types.ts";
 
 const KEY = "/page/sensors";
+/** In the stored list, this marks a series that was taken off, so that its room does not bring it back. */
+const OFF = "-";
 
 export interface Chosen {
   /** Null until it is known. */
   series: string[] | null;
   /** Adds a series to the home page, or removes it. */
-  toggle: (series: string) => void;
+  choose: (series: string, isChosen: boolean) => void;
   sending: Sending<unknown>;
 }
 
@@ -21,21 +25,27 @@ export function useChosen(readings: Reading[] | null): Chosen {
   const { value, error } = usePolled("the chosen sensors", () => written("local"));
   const { sending, send } = useSender();
   const last = useRef<Promise<unknown>>(Promise.resolve());
-  const first = readings && firstChoice(readings);
-  const shown = value === null && error === null ? null : (value?.series ?? first);
+  const rooms = byRoom(readings ?? [], useTitles());
+  const ofRooms = rooms.flatMap(({ name, things }) => (name === null ? [] : firstChoice(things)));
+  const first = firstChoice(rooms.find(({ name }) => name === null)?.things ?? []);
+  const stored = value?.series ?? first;
+  const isShown = (series: string) => !series.startsWith(OFF) && !stored.includes(OFF + series);
+  const isKnown = readings !== null && (value !== null || error !== null);
 
   // One after the other, each on what the one before wrote: two quick choices are both kept.
-  const toggle = (series: string) => {
+  const choose = (series: string, isChosen: boolean) => {
     last.current = last.current.then(async () => {
       const now = await written("linearizable").then(
-        (written) => written.series ?? first ?? [],
-        () => shown ?? [],
+        (written) => written.series ?? first,
+        () => stored,
       );
-      const next = now.includes(series) ? now.filter((each) => each !== series) : [...now, series];
+      const others = now.filter((each) => each !== series && each !== OFF + series);
+      const next = [...others, isChosen ? series : OFF + series];
       await send("action:kv.put.v1", { key: KEY, value: JSON.stringify(next) });
     });
   };
-  return { series: shown, toggle, sending };
+  const shown = [...new Set([...stored, ...ofRooms])].filter(isShown);
+  return { series: isKnown ? shown : null, choose, sending };
 }
 
 interface Written {

@@ -1,4 +1,4 @@
-// The default sensors of the home page: one for each kind of value.
+// The default sensors of a room on the home page: one for each kind of value.
 
 import type { Reading } from "./types.ts";
 

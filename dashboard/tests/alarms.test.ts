@@ -16,6 +16,8 @@ import { HOSTILE, openIn } from "./support/world.ts";
 
 const UNIT = "<img src=x onerror=hacked=1>";
 const LONG = "w".repeat(50);
+/** With a size before it, this is as long as an id that the page derives. */
+const WORD = "w".repeat(40);
 
 const node = new Machine();
 const got: string[] = [];
@@ -59,7 +61,8 @@ const click = (page: Page, name: string) => page.getByRole("button", { name }).c
 
 for (const size of Object.keys(SIZES) as Size[]) {
   test(`on a ${size}, a person sets, tries, sees, changes and removes an alarm`, async () => {
-    const [series, name] = [`${size}/${LONG}/temperature`, `${size}-${LONG}`];
+    const [series, name] = [`${size}/${LONG}/temperature`, `${size}-${WORD}`];
+    const title = `${capital(size)} ${WORD}`;
     await measure(series, -18);
     const page = await openIn(await visitor(browser, size), node, `#/sensors/${series}`);
     await page.getByRole("link", { name: "Set an alarm" }).click();
@@ -67,10 +70,9 @@ for (const size of Object.keys(SIZES) as Size[]) {
     await page.getByLabel(`is above (${UNIT})`).fill("-15,5");
     await page.getByLabel("It must last for").selectOption("0");
     await page.getByLabel("the webhook pager").check();
-    await click(page, "Set the alarm");
-    await page.getByText(/<img-src=x.*is not a valid name/).waitFor();
+    await page.getByText(/It will be called “Img src x/).waitFor();
     await check(page);
-    await page.getByLabel("Name", { exact: true }).fill(`${size.toUpperCase()} ${LONG}`);
+    await page.getByLabel("Name", { exact: true }).fill(`${size.toUpperCase()} ${WORD}`);
     await page.getByLabel("MQTT").check();
     await click(page, "Set the alarm");
     await page.getByText("althing mqtt set").waitFor();
@@ -91,7 +93,7 @@ for (const size of Object.keys(SIZES) as Size[]) {
     await page.getByRole("main").getByRole("link", { name: "Alarms" }).click();
     await page.getByText(`When ${capital(size)}: temperature (${LONG}) is above`).waitFor();
     await check(page);
-    await page.getByRole("link", { name, exact: true }).click();
+    await page.getByRole("link", { name: title, exact: true }).click();
 
     await click(page, "Change…");
     assert.equal(await page.getByLabel("is above").inputValue(), "-15.5");
@@ -103,7 +105,7 @@ for (const size of Object.keys(SIZES) as Size[]) {
     await click(page, "Remove…");
     await click(page, "Remove it");
     await page.getByRole("heading", { name: "Alarms" }).waitFor();
-    await page.getByRole("link", { name, exact: true }).waitFor({ state: "detached" });
+    await page.getByRole("link", { name: title, exact: true }).waitFor({ state: "detached" });
     await page.context().close();
   });
 }
@@ -120,6 +122,26 @@ test("a person sets and changes an alarm on the needs, which has no sensor", asy
   await page.getByRole("link", { name: "there is a problem for 1m" }).waitFor();
   await page.getByRole("main").getByRole("link", { name: "Alarms" }).click();
   await page.getByText("When there is a problem for 1m.").waitFor();
+  await page.context().close();
+});
+
+test("an alarm takes any name, and its form outlasts a look at Accounts", async () => {
+  await measure("kitchen/probe/heat", 40);
+  const page = await openIn(
+    await visitor(browser, "phone"),
+    node,
+    "#/new-alarm/kitchen/probe/heat",
+  );
+  await page.getByLabel("Name", { exact: true }).fill("Жарко");
+  await page.getByLabel("is above").fill("30");
+  await page.getByLabel("It must last for").selectOption("0");
+  await page.locator("form").getByRole("link", { name: "Accounts" }).click();
+  await page.getByRole("heading", { name: "Accounts", exact: true }).waitFor();
+  await page.goBack();
+  await page.getByText("It will be called “Probe heat”.").waitFor();
+  await click(page, "Set the alarm");
+  await page.getByRole("heading", { name: "Probe heat" }).waitFor();
+  await page.getByRole("region", { name: "History" }).getByText("Kitchen: heat (probe)").waitFor();
   await page.context().close();
 });
 

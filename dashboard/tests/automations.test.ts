@@ -66,7 +66,7 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await page.locator(".present").getByText("On", { exact: true }).waitFor();
   await page.getByRole("region", { name: "History" }).getByText("On", { exact: true }).waitFor();
   await check(page);
-  await press(page, "Pause");
+  await page.getByRole("button", { name: "Pause" }).dblclick({ delay: 60 });
   await page.locator(".present").getByText("Paused", { exact: true }).waitFor();
   await press(page, "Resume");
   await page.getByRole("button", { name: "Pause" }).waitFor();
@@ -76,6 +76,14 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await field("Limit").fill("-7.5");
   await press(page, "Save");
   await page.locator(".lead", { hasText: "7.5" }).waitFor();
+
+  // Another person's change is not overwritten, and what was typed stays.
+  await press(page, "Change…");
+  await field("Limit").fill("-9");
+  await node.call("action:automation.set.v1", { name: "frost-guard", stay_seconds: 60 });
+  await press(page, "Save");
+  await page.getByText("Refused.").waitFor();
+  assert.equal(await field("Limit").inputValue(), "-9");
 
   await page.getByRole("main").getByRole("link", { name: "Automations" }).click();
   await page.getByRole("link", { name: "Frost guard" }).waitFor();

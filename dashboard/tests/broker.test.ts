@@ -44,5 +44,9 @@ test("the page follows the broker: none, down, and connected", async () => {
   await shown.getByText("connected", { exact: true }).waitFor();
   await shown.getByText("kitchen").waitFor();
   assert.equal(await shown.getByText("Connection refused").count(), 0);
+
+  await shown.getByRole("button", { name: "Disconnect…" }).click();
+  await shown.getByRole("button", { name: "Disconnect it" }).click();
+  await shown.getByText("No broker is connected.").waitFor();
   assert.deepEqual(complaints, []);
 });

@@ -116,7 +116,8 @@ test("a sensor that does not announce itself is recorded by its topic", STEP, as
   await page.getByText("Record another topic").click();
   await field("Sensor topic").fill("zigbee2mqtt/cellar");
   await page.getByLabel("Field with the value").fill("humidity");
-  await field("Place and quantity").fill("shed/damp");
+  await field("Place or device").fill("Shed");
+  await field("What it measures").fill("Damp");
   await check();
   await press(page, "Add the sensor");
   await page.getByText("The series begins").waitFor();

@@ -10,6 +10,7 @@ import { goTo, press } from "./support/capsules.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { LOGIN, Mosquitto } from "./support/mosquitto.ts";
 import { Machine } from "./support/node.ts";
+import { until } from "./support/until.ts";
 import { openIn } from "./support/world.ts";
 
 const STEP = { timeout: 90_000 };
@@ -108,6 +109,9 @@ test(
 
     await begin("sink", "Sink: leak", "switch Valve off (CLOSE)");
     const line = page.getByText("Valve: its safe state is off. Also switched by bath.");
+    await line.getByRole("link", { name: "Valve" }).click();
+    await page.getByRole("heading", { name: "Valve", exact: true }).waitFor();
+    await page.goBack();
     await line.waitFor();
     assert.equal(await page.getByRole("radio").count(), 0);
     assert.equal(await field("If the sensor stops reporting").count(), 0);
@@ -332,6 +336,79 @@ test("a device is put in a room, and taken out again", STEP, async () => {
     await goTo(page, "#/");
     await page.locator(place).getByRole("button", { name: "Valve" }).waitFor();
   }
+});
+
+async function addSensor(topic: string, place: string): Promise<void> {
+  await field("Sensor topic").fill(topic);
+  await field("Place or device").fill(place);
+  await field("What it measures").fill("Temperature");
+  await press(page, "Add the sensor");
+  await page.getByRole("link", { name: `${place}: Temperature` }).waitFor();
+}
+
+test("a sensor takes any name, is listed before it reports, and is corrected", STEP, async () => {
+  await goTo(page, "#/devices");
+  await page.getByText("Record another topic").click();
+  await addSensor("fridge", "Kühlschrank");
+  await addSensor("sofa-mistyped", "Диван");
+  await press(page, "Change Диван: Temperature…");
+  await field("Topic").fill("sofa");
+  await check();
+  await press(page, "Save");
+  await page.getByText("from sofa, silent after 3 hours").waitFor();
+  await goTo(page, "#/sensors");
+  await page.getByRole("heading", { name: "Waiting for a first reading" }).waitFor();
+  await page.getByRole("link", { name: "Диван: Temperature" }).waitFor();
+  await check();
+});
+
+test("each room shows its own sensors, also after a star was pressed", STEP, async () => {
+  const star = (pressed: boolean) =>
+    page.getByRole("button", { name: "on the home page", pressed });
+  const place = async (device: string, room: string) => {
+    await goTo(page, `#/sensors/mqtt-in/${device}`);
+    await page.getByText(`ID: mqtt-in/${device}`).waitFor();
+    await field("Room").fill(room);
+    await press(page, "Set the room");
+    await page.locator(".room-form button:enabled").waitFor();
+  };
+  const cards = (room: string) => page.locator(`.room:has(h3:text-is("${room}")) .sensor`);
+  for (const topic of ["fridge", "sofa"]) await broker.publish(topic, "7", "-r");
+  await place("kuhlschrank/temperature", "Kitchen");
+  await place("washer/power", "kitchen");
+  await star(true).dblclick({ delay: 60 });
+  await star(false).waitFor();
+  await place("device/temperature", "Lounge");
+  await goTo(page, "#/");
+  await cards("Lounge").getByRole("link", { name: "Temperature" }).waitFor();
+  assert.deepEqual(await cards("Kitchen").getByRole("link").allInnerTexts(), ["Temperature"]);
+  const { rooms } = (await node.call("query:title.list.v1", {})) as Output<"query:title.list.v1">;
+  assert.equal(rooms?.["mqtt-in/washer"], "Kitchen");
+});
+
+test("the chart of a switch is labelled off and on", STEP, async () => {
+  await page.evaluate(`{
+    window.drawn = new Set();
+    const { fillText } = CanvasRenderingContext2D.prototype;
+    CanvasRenderingContext2D.prototype.fillText = function (text, ...place) {
+      drawn.add(text);
+      fillText.call(this, text, ...place);
+    };
+  }`);
+  await goTo(page, "#/sensors/mqtt-in/valve/state");
+  await until("the labels", () => page.evaluate(`drawn.has("On") && drawn.has("Off")`));
+  await page.screenshot({ path: "/tmp/pd-chart.png", fullPage: true });
+});
+
+test("a sensor is removed, and a new address asks for the password again", STEP, async () => {
+  await goTo(page, "#/devices");
+  await press(page, "Remove Диван: Temperature…");
+  await press(page, "Remove it");
+  await page.getByRole("link", { name: "Диван: Temperature" }).waitFor({ state: "detached" });
+  await press(page, "Change the broker…");
+  await field("Broker address").fill(`localhost:${broker.port}`);
+  await page.locator("input[type=password]:invalid").waitFor();
+  await press(page, "Cancel");
 });
 
 test("a token for the lamp switches it, and only looks at the valve", STEP, async () => {

@@ -16,6 +16,7 @@ type Shown = Schemas["CommandShown"];
 interface Controls {
   node: string;
   send: Send;
+  isBusy: boolean;
 }
 
 const LIST = "query:command.list.v1";
@@ -35,7 +36,7 @@ const STATES: Record<Shown["state"], string> = {
 export function BoardCommands({ here }: { here: string | undefined }) {
   const { value } = usePolled(LIST, () => call(LIST), { everyMs: 500 });
   const [chosen, setChosen] = useState<string | null>(null);
-  const { sending, send } = useSender();
+  const { sending, send, isBusy } = useSender();
   const names = value?.machines.map(({ name }) => name) ?? [];
   const node = [chosen, here, names[0]].find((name) => name && names.includes(name));
   if (value === null || !node) return null;
@@ -58,12 +59,16 @@ export function BoardCommands({ here }: { here: string | undefined }) {
         <Allowed to="put" at={`/commands/${node}`}>
           <div>
             <b>Buzzer</b>
-            <button type="button" onClick={() => send("action:command.beep.v1", { node })}>
+            <button
+              type="button"
+              disabled={isBusy}
+              onClick={() => send("action:command.beep.v1", { node })}
+            >
               Beep
             </button>
           </div>
-          <Fan node={node} send={send} />
-          <Led node={node} send={send} />
+          <Fan node={node} send={send} isBusy={isBusy} />
+          <Led node={node} send={send} isBusy={isBusy} />
         </Allowed>
       </div>
       <Failure sending={sending} />
@@ -80,7 +85,7 @@ export function BoardCommands({ here }: { here: string | undefined }) {
   );
 }
 
-function Fan({ node, send }: Controls) {
+function Fan({ node, send, isBusy }: Controls) {
   const [percent, setPercent] = useState("50");
   const submit = (event: Event) => {
     event.preventDefault();
@@ -91,12 +96,16 @@ function Fan({ node, send }: Controls) {
       <b>Fan</b>
       <Whole label="Fan speed in percent" max={100} value={percent} set={setPercent} />
       <span>%</span>
-      <Buttons of="the fan" release={() => send("action:command.fan.v1", { node, speed: null })} />
+      <Buttons
+        of="the fan"
+        isBusy={isBusy}
+        release={() => send("action:command.fan.v1", { node, speed: null })}
+      />
     </form>
   );
 }
 
-function Led({ node, send }: Controls) {
+function Led({ node, send, isBusy }: Controls) {
   const [index, setIndex] = useState("0");
   const [colour, setColour] = useState("#ff8000");
   const submit = (event: Event) => {
@@ -115,6 +124,7 @@ function Led({ node, send }: Controls) {
       />
       <Buttons
         of="the LED"
+        isBusy={isBusy}
         release={() => send("action:command.led.v1", { node, index: Number(index), colour: null })}
       />
     </form>
@@ -135,14 +145,15 @@ function Whole(props: { label: string; max: number; value: string; set: (text: s
   );
 }
 
-function Buttons({ of, release }: { of: string; release: () => void }) {
+function Buttons({ of, isBusy, release }: { of: string; isBusy: boolean; release: () => void }) {
   return (
     <span class="pair">
-      <button type="submit" class="second">
+      <button type="submit" class="second" disabled={isBusy}>
         Set<span class="unseen"> {of}</span>
       </button>
       <button
         type="button"
+        disabled={isBusy}
         onClick={(event) => event.currentTarget.form?.reportValidity() && release()}
       >
         Leave<span class="unseen"> {of}</span> to plugins

@@ -7,7 +7,9 @@ import { type Mqtt, useMqtt } from "../mqtt.ts";
 import { useSender } from "../send.ts";
 import { plain } from "../words.ts";
 import { Allowed } from "./allowed.tsx";
+import { announce } from "./announcement.tsx";
 import { Command } from "./command.tsx";
+import { Confirmation } from "./confirmation.tsx";
 import { Failure } from "./failure.tsx";
 import { useMayRepair } from "./home/upkeep.ts";
 import { Announced } from "./mqtt/announced.tsx";
@@ -67,15 +69,22 @@ function Off() {
 function Connection({ value }: { value: Mqtt }) {
   const { state, broker, inputs, member, since_us, trouble } = value;
   const holder = useCell(house)?.machines.find((machine) => machine.id === member);
-  const [isChanging, setChanging] = useState(false);
+  const [open, setOpen] = useState<"change" | "disconnect" | null>(null);
+  const close = () => setOpen(null);
   return (
     <>
       {trouble && (
         <p class="problem" role="status">
-          {plain(trouble.reason)} {plain(trouble.remedy)}
+          {plain(trouble.reason)}
         </p>
       )}
-      {trouble?.command && <Command>{plain(trouble.command)}</Command>}
+      {trouble && (
+        <details>
+          <summary>If changing the broker below does not help</summary>
+          <p>{plain(trouble.remedy)}</p>
+          {trouble.command && <Command>{plain(trouble.command)}</Command>}
+        </details>
+      )}
       <dl class="facts">
         <dt>State</dt>
         <dd>
@@ -92,16 +101,25 @@ function Connection({ value }: { value: Mqtt }) {
         <Fact name="Publishes under" text={broker?.topic} />
         <Inputs mqtt={value} />
       </dl>
-      <Allowed to="put" at="/.althing/mqtt/broker">
-        <button type="button" aria-expanded={isChanging} onClick={() => setChanging(!isChanging)}>
-          Change the broker…
-        </button>
-      </Allowed>
-      <Allowed to="delete" at="/.althing/mqtt/broker">
-        {isChanging && <Disconnect />}
-      </Allowed>
-      {isChanging && broker && (
-        <BrokerForm broker={broker} revision={value.revision} done={() => setChanging(false)} />
+      <div class="buttons">
+        <Allowed to="put" at="/.althing/mqtt/broker">
+          <button type="button" aria-expanded={open === "change"} onClick={() => setOpen("change")}>
+            Change the broker…
+          </button>
+        </Allowed>
+        <Allowed to="delete" at="/.althing/mqtt/broker">
+          <button
+            type="button"
+            aria-expanded={open === "disconnect"}
+            onClick={() => setOpen("disconnect")}
+          >
+            Disconnect…
+          </button>
+        </Allowed>
+      </div>
+      {open === "disconnect" && <Disconnect keep={close} />}
+      {open === "change" && broker && (
+        <BrokerForm broker={broker} revision={value.revision} close={close} />
       )}
       {state === "connected" && <Announced mqtt={value} />}
       <Allowed to="put" at="/.althing/mqtt/inputs">
@@ -111,22 +129,23 @@ function Connection({ value }: { value: Mqtt }) {
   );
 }
 
-function Disconnect() {
-  const { sending, send } = useSender();
+function Disconnect({ keep }: { keep: () => void }) {
+  const { sending, send, isBusy } = useSender(() => announce("The broker is disconnected."));
   return (
-    <details>
-      <summary>Disconnect the broker</summary>
-      <p>Devices return to their safe states, and sensors fall silent. What is recorded stays.</p>
-      <button
-        type="button"
-        class="problem"
-        disabled={sending.state === "waiting"}
-        onClick={() => send("action:mqtt.off.v1", {})}
+    <div class="card">
+      <Confirmation
+        confirms="Disconnect it"
+        isOff={isBusy}
+        confirm={() => send("action:mqtt.off.v1", {})}
+        keep={keep}
       >
-        Disconnect it
-      </button>
+        <p role="alert">
+          Disconnect the broker? Devices return to their safe states, and sensors fall silent. What
+          is recorded stays.
+        </p>
+      </Confirmation>
       <Failure sending={sending} />
-    </details>
+    </div>
   );
 }
 

@@ -22,6 +22,8 @@ export interface Series {
   span?: [from: number, to: number];
   /** The minimum range of the y axis, so that small changes look small. */
   height?: number;
+  /** Whether the values are on and off. Each then lasts until the next. */
+  isState?: boolean;
 }
 
 export function Chart({ series }: { series: Series }) {

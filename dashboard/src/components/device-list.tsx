@@ -18,7 +18,7 @@ const FAULTS: [fault: string, words: string][] = [
 export function DeviceList({ devices, isSimulated }: { devices: Device[]; isSimulated: boolean }) {
   const offersFaults = useAccess().may("node/board_fault") && isSimulated;
   const [fault, setFault] = useState("unplugged");
-  const { sending, send } = useSender();
+  const { sending, send, isBusy } = useSender();
   const set = (device: string, fault: string | null) =>
     void send("action:board.fault.v1", { device, fault });
   return (
@@ -45,7 +45,11 @@ export function DeviceList({ devices, isSimulated }: { devices: Device[]; isSimu
               {present === null ? "OK" : wordsOf(present)}
             </span>
             {offersFaults && (
-              <button type="button" onClick={() => set(name, present === null ? fault : null)}>
+              <button
+                type="button"
+                disabled={isBusy}
+                onClick={() => set(name, present === null ? fault : null)}
+              >
                 {present === null ? "Make it fail" : "Fix it"}
                 <span class="unseen">: {plain(name)}</span>
               </button>

@@ -10,6 +10,8 @@ const DARK = matchMedia("(prefers-color-scheme: dark)");
 
 /** Of the letters beside the axis, in pixels. */
 const LETTER_WIDTH = 7;
+/** The least distance between the ticks of the y axis, in pixels. */
+const TICKS_APART = 30;
 
 export class Drawing {
   private readonly plot: uPlot;
@@ -19,6 +21,7 @@ export class Drawing {
   private span: [number, number] = [0, 1];
   /** The minimum range of the y axis. */
   private height = 0;
+  private isState = false;
   /** Whether the mark moves by itself, and not because a person moved it. */
   private isQuiet = false;
 
@@ -31,7 +34,8 @@ export class Drawing {
     const chosen = (plot: uPlot) => this.reportCursor(plot);
     const ranges: Ranges = {
       x: () => this.span,
-      y: (_plot, least, most) => rangeOf(least, most, this.height),
+      y: (_plot, least, most) => (this.isState ? [-0.1, 1.1] : rangeOf(least, most, this.height)),
+      isState: () => this.isState,
     };
     this.plot = new uPlot({ ...appearance(box, ranges, chosen), ...size() }, [[], [], [], []], box);
     this.size = new ResizeObserver(() => this.plot.setSize(size()));
@@ -43,11 +47,12 @@ export class Drawing {
 
   /** Draws `series`. The mark stays at its time, wherever that is now. */
   show(
-    { times, values, least = values, most = values, span, height = 0 }: Series,
+    { times, values, least = values, most = values, span, height = 0, isState = false }: Series,
     marked: number | null,
   ): void {
     this.span = span ?? [times[0] ?? 0, times.at(-1) ?? 1];
     this.height = height;
+    this.isState = isState;
     this.isQuiet = true;
     this.plot.batch(() => this.plot.setData([times, values, most, least]));
     this.point(marked);
@@ -83,6 +88,8 @@ export class Drawing {
 interface Ranges {
   x: () => [number, number];
   y: (plot: uPlot, least: number, most: number) => [number, number];
+  /** Whether the y axis has only off and on. */
+  isState: () => boolean;
 }
 
 /** A value between two gaps makes no line, so it is a dot. */
@@ -102,7 +109,10 @@ function appearance(
 ): Omit<uPlot.Options, "width" | "height"> {
   const colour = (name: string) => () => getComputedStyle(box).getPropertyValue(name);
   const axis = { stroke: colour("--soft"), ticks: { show: false }, font: "12px system-ui" };
-  const edge = { points: { show: false } };
+  const [steps, lines] = [uPlot.paths.stepped?.({ align: 1 }), uPlot.paths.linear?.()];
+  const paths: uPlot.Series.PathBuilder = (...drawn) =>
+    (ranges.isState() ? steps : lines)?.(...drawn) ?? null;
+  const edge = { paths, points: { show: false } };
   return {
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { size: 9 } },
@@ -119,7 +129,11 @@ function appearance(
       {
         ...axis,
         grid: { stroke: colour("--line"), width: 1 },
-        values: (_plot, splits) => splits.map(number),
+        // Ticks that are so far apart fall on 0 and 1.
+        space: (_plot, _axis, _least, _most, height) =>
+          ranges.isState() ? height / 2 : TICKS_APART,
+        values: (_plot, splits) =>
+          splits.map(ranges.isState() ? (value) => (value ? "On" : "Off") : number),
         size: (_plot, texts) =>
           LETTER_WIDTH * Math.max(4, ...(texts ?? []).map((text) => text.length)) + 12,
       },
@@ -129,6 +143,7 @@ function appearance(
       {
         stroke: colour("--leaf"),
         width: 2,
+        paths,
         points: { show: false, filter: lonely, size: 4, fill: colour("--leaf") },
       },
       edge,

@@ -44,7 +44,11 @@ export function SwitchControl(props: Props) {
   const seesDevice = access.may("status");
   return (
     <div class="switch">
-      {isAllowed && <SwitchButtons {...props} />}
+      {isAllowed ? (
+        <SwitchButtons {...props} />
+      ) : (
+        <p class="soft">Ask an owner if you want to switch it.</p>
+      )}
       {seesDevice && <Outlook series={props.series} />}
       {isAllowed && !seesDevice && <p class="soft">Its rules may switch it back later.</p>}
     </div>
@@ -79,7 +83,7 @@ interface ButtonsProps extends Props {
 
 export function SwitchButtons({ series, command, reading, isFolded = false }: ButtonsProps) {
   const name = useTitles().series(series);
-  const { sending, send } = useSender();
+  const { sending, send, isBusy, forget } = useSender();
   const [request, setRequest] = useState<Request | null>(null);
   const reported = positionOf(reading?.value);
   useEffect(() => {
@@ -89,6 +93,8 @@ export function SwitchButtons({ series, command, reading, isFolded = false }: Bu
     const timer = setTimeout(() => setRequest({ ...request, state: "overdue" }), REPORT_WAIT_MS);
     return () => clearTimeout(timer);
   }, [request, reported]);
+  // Folding or opening the tile dismisses an old refusal.
+  useEffect(forget, [isFolded]);
   const isOutdated = request?.state === "followed" && (isFolded || reported !== request.position);
   const turn = async (position: Position) => {
     setRequest(null);
@@ -102,12 +108,7 @@ export function SwitchButtons({ series, command, reading, isFolded = false }: Bu
       {!isFolded && (
         <fieldset class="buttons" aria-label={name}>
           {POSITIONS.map((position) => (
-            <button
-              key={position}
-              type="button"
-              disabled={sending.state === "waiting"}
-              onClick={() => turn(position)}
-            >
+            <button key={position} type="button" disabled={isBusy} onClick={() => turn(position)}>
               Switch {positionWords(position, command)}
             </button>
           ))}

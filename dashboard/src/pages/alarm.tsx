@@ -1,22 +1,26 @@
 import { useState } from "preact/hooks";
-import { type Alarm, draftOf, useAlarms } from "../alarms.ts";
+import { type Alarm, alarmWords, draftOf, useAlarms } from "../alarms.ts";
 import { useAnswer } from "../answer.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
 import { AlarmRule, AlarmState, Deliveries } from "../components/alarms/parts.tsx";
 import { Allowed } from "../components/allowed.tsx";
+import { announce } from "../components/announcement.tsx";
+import { Confirmation } from "../components/confirmation.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
 import { Title } from "../components/title.tsx";
 import { go, to } from "../route.ts";
 import { useSender } from "../send.ts";
+import { reword } from "../titles/reword.ts";
+import { useTitles } from "../titles/store.ts";
 import { count, plain } from "../words.ts";
 
 export function AlarmPage({ name }: { name: string }) {
   const { value, error } = useAlarms();
   const alarm = value?.alarms.find((each) => each.name === name);
   // Not in the part that goes with the alarm: the list may lose the alarm before the answer comes.
-  const removal = useSender();
+  const removal = useSender(() => announce("The alarm is removed."));
   const remove = async () => {
     if (await removal.send("action:alarm.remove.v1", { name })) go(to.alarms);
   };
@@ -25,19 +29,19 @@ export function AlarmPage({ name }: { name: string }) {
       <p class="path">
         <a href={to.alarms}>Alarms</a>
       </p>
-      <Title tab={plain(name)}>{plain(name)}</Title>
+      <Title tab={alarmWords(name)}>{alarmWords(name)}</Title>
       <Problem error={error} />
       {value && !alarm && <p class="lead">There is no alarm with this name that you can see.</p>}
       {alarm && <Facts alarm={alarm} />}
       {alarm && (
         <Allowed to="alarm" at={name}>
-          <Actions alarm={alarm} remove={remove} isRemoving={removal.sending.state === "waiting"} />
+          <Actions alarm={alarm} remove={remove} isRemoving={removal.isBusy} />
         </Allowed>
       )}
       <div aria-live="polite">
         <Failure sending={removal.sending} />
       </div>
-      {alarm && <History name={name} />}
+      {alarm && <History alarm={alarm} />}
     </div>
   );
 }
@@ -69,14 +73,14 @@ function Facts({ alarm }: { alarm: Alarm }) {
 function Actions(props: { alarm: Alarm; remove: () => void; isRemoving: boolean }) {
   const { alarm } = props;
   const [open, setOpen] = useState<"Change" | "Remove" | null>(null);
-  const { sending, send } = useSender<"action:alarm.try.v1">();
+  const { sending, send, isBusy } = useSender<"action:alarm.try.v1">();
   return (
     <>
       <div class="buttons">
         {(alarm.mqtt || alarm.webhooks.length > 0) && (
           <button
             type="button"
-            disabled={sending.state === "waiting"}
+            disabled={isBusy}
             onClick={() => send("action:alarm.try.v1", { name: alarm.name })}
           >
             Send a test
@@ -97,24 +101,29 @@ function Actions(props: { alarm: Alarm; remove: () => void; isRemoving: boolean 
         {sending.state === "done" && <Deliveries deliveries={sending.answer.deliveries} />}
         <Failure sending={sending} />
       </div>
-      {open === "Change" && <AlarmForm first={draftOf(alarm)} done={() => setOpen(null)} />}
+      {open === "Change" && <AlarmForm first={draftOf(alarm)} close={() => setOpen(null)} />}
       {open === "Remove" && (
         <div class="card">
-          <p role="alert">
-            {alarm.state === "removed"
-              ? "Discard the notifications that have not been sent yet?"
-              : "Remove this alarm and its history?"}
-          </p>
-          <button type="button" class="problem" disabled={props.isRemoving} onClick={props.remove}>
-            Remove it
-          </button>
+          <Confirmation
+            confirms="Remove it"
+            isOff={props.isRemoving}
+            confirm={props.remove}
+            keep={() => setOpen(null)}
+          >
+            <p role="alert">
+              {alarm.state === "removed"
+                ? "Discard the notifications that have not been sent yet?"
+                : "Remove this alarm and its history?"}
+            </p>
+          </Confirmation>
         </div>
       )}
     </>
   );
 }
 
-function History({ name }: { name: string }) {
+function History({ alarm: { name, series } }: { alarm: Alarm }) {
+  const titles = useTitles();
   const { value, error } = useAnswer("query:alarm.show.v1", { name });
   return (
     <section aria-label="History">
@@ -127,7 +136,7 @@ function History({ name }: { name: string }) {
             <small>
               <Time ms={time_us / 1_000} />
             </small>
-            {plain(text)}
+            {reword(text, [series], { titles, switches: [] })}
             <Deliveries deliveries={deliveries} />
           </li>
         ))}

@@ -1,5 +1,5 @@
 import { Bell } from "lucide-preact";
-import { type Alarm, newDraft, useAlarms } from "../alarms.ts";
+import { type Alarm, alarmWords, newDraft, useAlarms } from "../alarms.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
 import { AlarmRule, AlarmState, Deliveries } from "../components/alarms/parts.tsx";
 import { Allowed } from "../components/allowed.tsx";
@@ -7,7 +7,6 @@ import { Empty } from "../components/empty.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { go, to } from "../route.ts";
-import { plain } from "../words.ts";
 
 const ORDER: Alarm["state"][] = ["on", "waiting", "quiet", "removed"];
 
@@ -37,7 +36,7 @@ export function AlarmsPage() {
         {alarms.map((alarm) => (
           <li key={alarm.name}>
             <div class="apart wraps">
-              <a href={to.alarm(alarm.name)}>{plain(alarm.name)}</a>
+              <a href={to.alarm(alarm.name)}>{alarmWords(alarm.name)}</a>
               <AlarmState alarm={alarm} />
             </div>
             <small>

@@ -5,16 +5,19 @@ import { draftOf } from "../automations/draft.ts";
 import { type Devices, sayerOf, seriesIn, useDevices } from "../automations/offers.ts";
 import type { Automation } from "../automations/types.ts";
 import { Allowed } from "../components/allowed.tsx";
+import { announce } from "../components/announcement.tsx";
 import { DeviceLine } from "../components/automations/device-line.tsx";
 import { AutomationForm } from "../components/automations/form.tsx";
 import { AutomationState, History } from "../components/automations/parts.tsx";
 import { TakeOver } from "../components/automations/take-over.tsx";
+import { Confirmation } from "../components/confirmation.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Rename } from "../components/rename.tsx";
 import { Title } from "../components/title.tsx";
 import { go, to } from "../route.ts";
 import { useSender } from "../send.ts";
+import { useSettled } from "../settled.ts";
 import { capital, plain } from "../words.ts";
 
 /** The reason for a state may change with the clock alone. */
@@ -24,13 +27,15 @@ export function AutomationPage({ name }: { name: string }) {
   const ask = () => call("query:automation.show.v1", { name });
   const { value, error } = usePolled(`the automation ${name}`, ask, POLLING);
   // Not in the part that goes with the automation: that may be gone before the answer comes.
-  const { sending, send } = useSender();
+  const { sending, send, isBusy } = useSender();
   const devices = useDevices();
   const title = devices.titles.automation(name);
   const isGone = isKind(error, "not-found");
   const automation = isGone ? null : value;
   const remove = async () => {
-    if (await send("action:automation.remove.v1", { name })) go(to.automations);
+    if (!(await send("action:automation.remove.v1", { name }))) return;
+    announce("The automation is removed.");
+    go(to.automations);
   };
   return (
     <div class="automations">
@@ -44,7 +49,7 @@ export function AutomationPage({ name }: { name: string }) {
         <Allowed to="automation" at={name}>
           <Actions
             automation={automation}
-            isBusy={sending.state === "waiting"}
+            isBusy={isBusy}
             pause={(paused) => void send("action:automation.pause.v1", { name, paused })}
             remove={remove}
           />
@@ -139,10 +144,11 @@ interface ActionsProps {
 function Actions({ automation: { rule, state, revision }, isBusy, pause, remove }: ActionsProps) {
   const [open, setOpen] = useState<"Change" | "Remove" | null>(null);
   const isRunning = state === "on" || state === "off";
+  const isSettled = useSettled(isRunning);
   return (
     <>
       <div class="buttons">
-        <button type="button" disabled={isBusy} onClick={() => pause(isRunning)}>
+        <button type="button" disabled={isBusy || !isSettled} onClick={() => pause(isRunning)}>
           {isRunning ? "Pause" : "Resume"}
         </button>
         {(["Change", "Remove"] as const).map((each) => (
@@ -158,17 +164,21 @@ function Actions({ automation: { rule, state, revision }, isBusy, pause, remove 
         <Rename kind="automation" id={rule.name} />
       </div>
       {open === "Change" && (
-        <AutomationForm first={draftOf(rule)} revision={revision} done={() => setOpen(null)} />
+        <AutomationForm first={draftOf(rule)} revision={revision} close={() => setOpen(null)} />
       )}
       {open === "Remove" && (
         <div class="card">
-          <p role="alert">
-            Remove this automation and its history? Its devices go to their safe states at once,
-            unless other rules switch them.
-          </p>
-          <button type="button" class="problem" disabled={isBusy} onClick={remove}>
-            Remove it
-          </button>
+          <Confirmation
+            confirms="Remove it"
+            isOff={isBusy}
+            confirm={remove}
+            keep={() => setOpen(null)}
+          >
+            <p role="alert">
+              Remove this automation and its history? Its devices go to their safe states at once,
+              unless other rules switch them.
+            </p>
+          </Confirmation>
         </div>
       )}
     </>

@@ -53,7 +53,7 @@ function Facts({ device, title }: { device: Device; title: string }) {
       <div class="card present" aria-live="polite">
         <Reported device={device} />
         <p>{say(device.why)}</p>
-        {problem && <p class="attention">{plain(problem)}</p>}
+        {problem && <p class="attention">{say(problem)}</p>}
         <Hold device={device} />
       </div>
       {maySwitch(access, command) ? (

@@ -20,6 +20,7 @@ export function DevicesPage() {
   // Files of plugins change without an entry of the log.
   const ask = () => call("query:device.list.v1", {});
   const { value, error } = usePolled("the devices", ask, { ages: true });
+  const hasBoard = value?.board != null && value.board !== "machine";
   return (
     <>
       <Title tab="Devices">Devices</Title>
@@ -27,29 +28,30 @@ export function DevicesPage() {
       <Switches />
       <Spokes />
       <Problem error={error} />
-      {value && <Board value={value} />}
+      {value && hasBoard && <Board value={value} />}
       <BoardCommands here={value?.node} />
       {value && <PluginList devices={value} />}
       <Broker />
+      {value && !hasBoard && <NoBoard />}
     </>
+  );
+}
+
+function NoBoard() {
+  if (!useAccess().managesNode) return null;
+  return (
+    <div class="empty">
+      <p>
+        <b>This machine has no board.</b> Its LEDs, its display and its devices would be here. Start
+        the node with a simulated board to see how that looks:
+      </p>
+      <Command>althing up --board simulated</Command>
+    </div>
   );
 }
 
 function Board({ value: { board, leds, screen, devices } }: { value: Devices }) {
   const here = useCell(house)?.machines.find((machine) => machine.here);
-  const { managesNode } = useAccess();
-  if (board === null || board === "machine") {
-    if (!managesNode) return null;
-    return (
-      <div class="empty">
-        <p>
-          <b>This machine has no board.</b> Its LEDs, its display and its devices would be here.
-          Start the node with a simulated board to see how that looks:
-        </p>
-        <Command>althing up --board simulated</Command>
-      </div>
-    );
-  }
   const isSimulated = board === "simulated";
   return (
     <>

@@ -11,7 +11,7 @@ import { useInputs } from "../mqtt.ts";
 import { useReadings } from "../readings.ts";
 import { byRoom } from "../rooms.ts";
 import { to } from "../route.ts";
-import { inputOf } from "../switches.ts";
+import { inputOf, seriesOf } from "../switches.ts";
 import { useTitles } from "../titles/store.ts";
 import { MQTT_NODE, type Titles } from "../titles/titles.ts";
 import type { Reading } from "../types.ts";
@@ -21,16 +21,19 @@ export function SensorsPage() {
   const { readings, error } = useReadings();
   const titles = useTitles();
   const inputs = useInputs();
-  const { series: chosen, toggle, sending } = useChosen(readings);
+  const { series: chosen, choose, sending } = useChosen(readings);
+  const awaited = Object.keys(inputs)
+    .map(seriesOf)
+    .filter((series) => readings?.every((reading) => reading.series !== series));
   return (
     <>
       <Title tab="Sensors">Sensors</Title>
       <p class="lead">
-        Star a sensor to show it on the home page. Open one for its history and its room.
+        The starred sensors are on the home page. Open a sensor for its history and its room.
       </p>
       <Problem error={error} />
       <Failure sending={sending} />
-      {readings?.length === 0 && <NoSensors />}
+      {readings?.length === 0 && awaited.length === 0 && <NoSensors />}
       {groupsOf(readings ?? [], titles).map(({ id, heading, readings }) => (
         <section key={id}>
           <h2>{heading}</h2>
@@ -44,13 +47,25 @@ export function SensorsPage() {
                 <Star
                   name={titles.sensor(reading.series)}
                   isChosen={chosen?.includes(reading.series) ?? false}
-                  onClick={() => toggle(reading.series)}
+                  choose={(isChosen) => choose(reading.series, isChosen)}
                 />
               </SensorCard>
             ))}
           </ul>
         </section>
       ))}
+      {awaited.length > 0 && (
+        <section>
+          <h2>Waiting for a first reading</h2>
+          <ul class="list padded">
+            {awaited.map((series) => (
+              <li key={series}>
+                <a href={to.series(series)}>{titles.series(series)}</a>
+              </li>
+            ))}
+          </ul>
+        </section>
+      )}
     </>
   );
 }

@@ -15,19 +15,19 @@ import { Title } from "../components/title.tsx";
 import { DAY, type Past, SPANS, type Span, spanOfAll, useHistory } from "../history.ts";
 import { glance, leastNoticeable, scaleOf } from "../measure.ts";
 import { useInputs } from "../mqtt.ts";
-import { useReadings } from "../readings.ts";
+import { nodeNow, useReadings } from "../readings.ts";
 import { to } from "../route.ts";
 import { inputOf } from "../switches.ts";
 import { useTitles } from "../titles/store.ts";
 import { deviceOf } from "../titles/titles.ts";
-import { count, plain } from "../words.ts";
+import { count, plain, spanWords } from "../words.ts";
 
 /** The last range that the user chose, so that two sensors are easy to compare. */
 let lastSpan: Span | null = null;
 
 export function SeriesPage({ series }: { series: string }) {
   const { readings, error } = useReadings();
-  const { series: chosen, toggle, sending } = useChosen(readings);
+  const { series: chosen, choose, sending } = useChosen(readings);
   const reading = readings?.find((each) => each.series === series);
   const input = inputOf(series, useInputs());
   const titles = useTitles();
@@ -42,7 +42,7 @@ export function SeriesPage({ series }: { series: string }) {
         <Star
           name={name}
           isChosen={chosen?.includes(series) ?? false}
-          onClick={() => toggle(series)}
+          choose={(isChosen) => choose(series, isChosen)}
         />
       </div>
       <p class="lead">{titles.place(series)}</p>
@@ -137,7 +137,7 @@ function PastCharts(subject: Subject) {
 function PastChart({ series, name, isState, span }: Subject & { span: Span }) {
   const { value, error } = useHistory(series, span);
   const next = useMemo(
-    () => value && seriesOf(name, isState, value, span.step),
+    () => value && seriesOf(name, isState, isState ? untilNow(value) : value, span.step),
     [value, name, isState],
   );
   // One chart makes room for the next when that is there: nothing on the page jumps.
@@ -161,10 +161,25 @@ function Gaps({ gaps }: { gaps: NonNullable<Past["gaps"]> }) {
   return (
     <p class="soft">
       This period has {count(gaps.length, "gap")} in which no node was listening, so values may be
-      missing. {gaps.length === 1 ? "It lasted" : "The last one lasted"} from{" "}
-      <Time ms={last.from_us / 1_000} /> to <Time ms={last.to_us / 1_000} />.
+      missing. {gaps.length === 1 ? "It" : "The last one"} began at{" "}
+      <Time ms={last.from_us / 1_000} />, and lasted{" "}
+      {lengthWords((last.to_us - last.from_us) / 1e6)}.
     </p>
   );
+}
+
+function lengthWords(seconds: number): string {
+  const unit = [3_600, 60].find((unit) => seconds >= 2 * unit) ?? 1;
+  return `about ${spanWords(Math.max(1, Math.round(seconds / unit)) * unit)}`;
+}
+
+/** A state lasts until the next report, so its last one reaches to the present. A gap would end it with a null. */
+function untilNow(past: Past): Past {
+  const nowUs = nodeNow() * 1_000;
+  if (past.mean.at(-1) == null || nowUs <= (past.times_us.at(-1) ?? 0)) return past;
+  const held = (values: (number | null)[]) => [...values, ...values.slice(-1)];
+  const { times_us: times, mean, min, max } = past;
+  return { ...past, times_us: [...times, nowUs], mean: held(mean), min: held(min), max: held(max) };
 }
 
 /** The mean of a state lies between 0 and 1 if the state changed within one step, or the device was moving. */
@@ -180,6 +195,7 @@ function seriesOf(name: string, isState: boolean, past: Past, step: number): Ser
     values.map((value) => (value === null ? null : value / size));
   return {
     name,
+    isState,
     say: isState ? stateWords : (value) => `${glance(value)} ${plain(unit)}`.trim(),
     times: past.times_us.map((us) => us / 1e6),
     step,

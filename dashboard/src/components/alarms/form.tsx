@@ -1,6 +1,6 @@
-import { useState } from "preact/hooks";
-import { type Draft, inputOf, nameOf } from "../../alarms.ts";
+import { alarmWords, type Draft, inputOf, newIdOf } from "../../alarms.ts";
 import { useAnswer } from "../../answer.ts";
+import { forgetKept, useKept } from "../../kept.ts";
 import { useInputs } from "../../mqtt.ts";
 import { decimalFault, writeDecimal } from "../../numbers.ts";
 import { useReadings } from "../../readings.ts";
@@ -9,7 +9,7 @@ import { useSender } from "../../send.ts";
 import { positionOf, inputOf as recorded, seriesOf } from "../../switches.ts";
 import { useTitles } from "../../titles/store.ts";
 import { plain, spanWords } from "../../words.ts";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Problem } from "../problem.tsx";
 
 const WAITS_SECONDS = [0, 60, 300, 600, 1_800, 3_600, 21_600, 86_400];
@@ -19,7 +19,8 @@ interface Props {
   first: Draft;
   /** For a new alarm: the names that are in use. */
   taken?: string[];
-  done: (name: string) => void;
+  done?: (name: string) => void;
+  close?: () => void;
 }
 
 interface Part {
@@ -27,22 +28,39 @@ interface Part {
   change: (fields: Partial<Draft>) => void;
 }
 
-export function AlarmForm({ first, taken, done }: Props) {
-  const [draft, setDraft] = useState(first);
-  const { sending, send, forget } = useSender();
+export function AlarmForm({ first, taken, done, close }: Props) {
+  const [draft, setDraft] = useKept(`alarm ${first.revision}`, first);
+  const sender = useSender();
   const change = (fields: Partial<Draft>) => {
     setDraft((last) => ({ ...last, ...fields }));
-    forget();
+    sender.forget();
   };
-  const isWaiting = sending.state === "waiting";
-  const isTaken = !isWaiting && (taken?.includes(nameOf(draft)) ?? false);
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
-    if (await send("action:alarm.set.v1", inputOf(draft))) done(nameOf(draft));
+  const name = taken ? newIdOf(draft, taken) : draft.name;
+  const isTaken = !sender.isBusy && (taken?.includes(name) ?? false);
+  const isRespelled =
+    draft.name !== "" && alarmWords(name).toLowerCase() !== draft.name.trim().toLowerCase();
+  const save = async () => {
+    if (!(await sender.send("action:alarm.set.v1", inputOf({ ...draft, name })))) return false;
+    forgetKept();
+    done?.(name);
+    return true;
+  };
+  const leave = () => {
+    forgetKept();
+    close?.();
   };
   return (
-    <form class="card" onSubmit={submit}>
+    <Form
+      label="The alarm"
+      submits="Set the alarm"
+      done="The alarm is set."
+      sender={sender}
+      save={save}
+      close={close && leave}
+      isOff={isTaken}
+    >
       {taken && <Text label="Name" value={draft.name} set={(name) => change({ name })} required />}
+      {taken && isRespelled && <small>It will be called “{alarmWords(name)}”.</small>}
       {taken && (
         <Check
           label="Notify me of every problem, such as a failed backup"
@@ -66,14 +84,12 @@ export function AlarmForm({ first, taken, done }: Props) {
         />
       </div>
       <Receivers draft={draft} change={change} />
-      <div aria-live="polite">
-        {isTaken && <p class="problem">Another alarm has this name.</p>}
-        <Failure sending={sending} />
-      </div>
-      <button type="submit" disabled={isWaiting || isTaken}>
-        Set the alarm
-      </button>
-    </form>
+      {isTaken && (
+        <p class="problem" role="alert">
+          Another alarm has this name.
+        </p>
+      )}
+    </Form>
   );
 }
 
@@ -181,7 +197,8 @@ function Receivers({ draft, change }: Part) {
       ))}
       <Check label="MQTT" isOn={draft.mqtt} set={(mqtt) => change({ mqtt })} />
       <small>
-        You can add a webhook under <a href={to.accounts}>Accounts</a>.
+        You can add a webhook under <a href={to.accounts}>Accounts</a>. Go back afterwards, and this
+        form is as you left it.
       </small>
     </fieldset>
   );

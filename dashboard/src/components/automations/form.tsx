@@ -12,12 +12,14 @@ import { type Say, sayerOf, useOffers } from "../../automations/offers.ts";
 import { recordableInputs, recordSwitch } from "../../automations/record.ts";
 import { silentChoiceOf, targetsOf } from "../../automations/targets.ts";
 import type { Trial } from "../../automations/types.ts";
+import { forgetKept, useKept } from "../../kept.ts";
 import { useSender } from "../../send.ts";
 import { nameNew } from "../../titles/store.ts";
 import { TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
 import { count, isolated } from "../../words.ts";
 import { type Answers, useFirstAnswers } from "../devices/safe-state.tsx";
 import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Events } from "./parts.tsx";
 import { RareParts } from "./rare-parts.tsx";
 import { TargetFields, WhenSilent } from "./safety.tsx";
@@ -30,20 +32,21 @@ interface Props {
   taken?: string[];
   /** For a stored one: the revision that `first` shows. */
   revision?: string;
-  done: (name: string) => void;
+  done?: (name: string) => void;
+  close?: () => void;
 }
 
-export function AutomationForm({ first, taken, revision = "", done }: Props) {
+export function AutomationForm({ first, taken, revision = "", done, close }: Props) {
   // The form keeps what it was opened with, so it must not adopt a later revision.
   const [seen] = useState(revision);
-  const [typed, setTyped] = useState(first);
-  const [typedTitle, setTypedTitle] = useState("");
+  const [typed, setTyped] = useKept(`rule ${seen}`, first);
+  const [typedTitle, setTypedTitle] = useKept("title", "");
   const [isSaving, setSaving] = useState(false);
   const offers = useOffers();
   const draft = fitted(typed, offers.kindOf(typed.series));
   const rule = ruleOf(draft);
   const targets = targetsOf(rule, offers.switched, recordableInputs(offers, useAccess()));
-  const [answers, setAnswers] = useState<Record<string, Answers>>({});
+  const [answers, setAnswers] = useKept<Record<string, Answers>>("answers", {});
   const unanswered = useFirstAnswers();
   const answersOf = (name: string) => answers[name] ?? unanswered;
   const answered = targets.map((it) => ({ ...it, safe: it.safe ?? answersOf(it.name).safe }));
@@ -68,9 +71,9 @@ export function AutomationForm({ first, taken, revision = "", done }: Props) {
   };
   const store = async () => {
     const name = taken ? await newName() : draft.name;
-    if (name === null) return;
+    if (name === null) return false;
     for (const target of targets.filter(({ isRecorded }) => !isRecorded)) {
-      if (!(await recordSwitch(target.name, offers, saving.send))) return;
+      if (!(await recordSwitch(target.name, offers, saving.send))) return false;
     }
     const devices = targets.flatMap((target) => {
       const { safe, keep, household } = answersOf(target.name);
@@ -78,15 +81,19 @@ export function AutomationForm({ first, taken, revision = "", done }: Props) {
       return [{ name: target.name, safe, keep, household: household || null }];
     });
     const input = { ...rule, name, devices, replace: true, revision: seen };
-    if (!(await saving.send("action:automation.set.v1", input))) return;
+    if (!(await saving.send("action:automation.set.v1", input))) return false;
     if (title !== "" && title !== name) await nameNew({ kind: "automation", id: name, title });
-    done(name);
+    forgetKept();
+    done?.(name);
+    return true;
   };
-  const save = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const save = () => {
     setSaving(true);
-    await store();
-    setSaving(false);
+    return store().finally(() => setSaving(false));
+  };
+  const leave = () => {
+    forgetKept();
+    close?.();
   };
   const test = (form: HTMLFormElement | null) => {
     if (!form?.reportValidity()) return;
@@ -100,7 +107,16 @@ export function AutomationForm({ first, taken, revision = "", done }: Props) {
   // A browser cannot point at an invalid field inside a closed section.
   const unfold = () => rare.current?.setAttribute("open", "");
   return (
-    <form class="card sentence" onSubmit={save}>
+    <Form
+      class="card sentence"
+      label="The automation"
+      submits="Save"
+      done="The automation is saved."
+      sender={saving}
+      save={save}
+      close={close && leave}
+      isOff={isSaving || isTaken}
+    >
       <Sentence {...part} />
       {followsSun(draft) && !offers.hasPlace && <Place {...part} />}
       {targets.map((target) => (
@@ -136,15 +152,8 @@ export function AutomationForm({ first, taken, revision = "", done }: Props) {
         <RareParts {...part} />
         {silentChoice === "optional" && <WhenSilent {...part} required={false} />}
       </details>
-      <div aria-live="polite">
-        {isTaken && <p class="problem">Another automation has this name.</p>}
-        <Failure sending={saving.sending} />
-      </div>
-      <div class="buttons">
-        <button type="submit" disabled={isSaving || isTaken}>
-          Save
-        </button>
-        {draft.subject !== "need" && (
+      {draft.subject !== "need" && (
+        <div class="buttons">
           <button
             type="button"
             disabled={trying.sending.state === "waiting"}
@@ -152,15 +161,20 @@ export function AutomationForm({ first, taken, revision = "", done }: Props) {
           >
             Test on the past week
           </button>
-        )}
-      </div>
+        </div>
+      )}
       <div aria-live="polite">
         {tried === typed && <Failure sending={trying.sending} />}
         {tried === typed && trying.sending.state === "done" && (
           <TrialResult trial={trying.sending.answer} say={sayerOf(rule, offers)} />
         )}
       </div>
-    </form>
+      {isTaken && (
+        <p class="problem" role="alert">
+          Another automation has this name.
+        </p>
+      )}
+    </Form>
   );
 }
 

@@ -12,9 +12,8 @@ export function ByHand({ device }: { device: Device }) {
   const { name, command, safe, releasable, rules, extensions = [] } = device;
   const [isForEver, setForEver] = useState(false);
   const hasRules = rules.length + extensions.length > 0;
-  const { sending, send } = useSender();
+  const { sending, send, isBusy } = useSender();
   const [seconds, setSeconds] = useState<number | null>(null);
-  const isBusy = sending.state === "waiting";
   return (
     <div class="switch">
       <div class="buttons">

@@ -7,11 +7,11 @@ export function NotAllowed({ topic }: { topic: string }) {
   const quoted = `'${plain(topic).replace(/['\\]/g, "'\\$&'")}'`;
   return (
     <>
-      <p>You may not switch this device. Ask an owner to allow it.</p>
+      <p>You may not switch this device. An owner can allow it under Details.</p>
       <details>
         <summary>How to allow it</summary>
-        An owner can let everybody who lives here switch it, under Details. For one person, an owner
-        runs this command, with the name of your token as NAME:
+        Under Details, an owner ticks “Everybody who lives here may switch it”. For one person only,
+        an owner runs this command, with the name of your token as NAME:
         <Command>{`althing grant NAME sys/mqtt.publish --prefix ${quoted}`}</Command>
       </details>
     </>

@@ -1,10 +1,9 @@
 import { useId, useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
-import { needsUpgrade } from "../../api.ts";
 import { useSender } from "../../send.ts";
 import { useTitles } from "../../titles/store.ts";
 import { deviceOf, TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 
 /** Puts the device of `series` in a room, with all its switches and sensors. */
 export function RoomForm({ series }: { series: string }) {
@@ -12,16 +11,31 @@ export function RoomForm({ series }: { series: string }) {
   const { rooms = {} } = useTitles().given;
   const names = [...new Set(Object.values(rooms))];
   const [typed, setTyped] = useState<string | null>(null);
-  const { sending, send, forget } = useSender();
+  const sender = useSender();
   const list = useId();
   if (!useAccess().may("put", `/readings/${id}`)) return null;
   const value = typed ?? rooms[id] ?? "";
-  const save = (event: SubmitEvent) => {
-    event.preventDefault();
-    void send("action:title.set_room.v1", { id, room: titleOf(value) });
+  const save = async () => {
+    const title = titleOf(value);
+    // "living room" means the room "Living room", unless this device is its only one.
+    const [, known] =
+      Object.entries(rooms).find(
+        ([other, name]) => other !== id && name.toLowerCase() === title.toLowerCase(),
+      ) ?? [];
+    if (!(await sender.send("action:title.set_room.v1", { id, room: known ?? title })))
+      return false;
+    if (known) setTyped(known);
+    return true;
   };
   return (
-    <form class="room-form buttons" onSubmit={save}>
+    <Form
+      class="room-form"
+      label="Where it is"
+      submits="Set the room"
+      done="Saved."
+      sender={sender}
+      save={save}
+    >
       <label class="field">
         <span>Room</span>
         <input
@@ -32,7 +46,7 @@ export function RoomForm({ series }: { series: string }) {
           value={value}
           onInput={(event) => {
             setTyped(event.currentTarget.value);
-            forget();
+            sender.forget();
           }}
         />
       </label>
@@ -41,17 +55,6 @@ export function RoomForm({ series }: { series: string }) {
           <option key={name} value={name} />
         ))}
       </datalist>
-      <button type="submit" class="second" disabled={sending.state === "waiting"}>
-        Set the room
-      </button>
-      <div aria-live="polite">
-        {sending.state === "done" && <small>Saved.</small>}
-        {sending.state === "failed" && needsUpgrade(sending.error) ? (
-          <small>Not saved: this machine needs an upgrade to store rooms.</small>
-        ) : (
-          <Failure sending={sending} />
-        )}
-      </div>
-    </form>
+    </Form>
   );
 }

@@ -2,14 +2,14 @@ import { useState } from "preact/hooks";
 import type { Device } from "../../devices.ts";
 import { useSender } from "../../send.ts";
 import { Duration } from "../automations/fields.tsx";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { HOLDS_SECONDS } from "./by-hand.tsx";
 import { type Answers, DeviceQuestions, useFirstAnswers } from "./safe-state.tsx";
 
 /** The safe state of a device, who may switch it, and how long a change by hand stands. */
 export function DeviceSettings({ device, title }: { device: Device; title: string }) {
   const { name, command, by_hand_seconds: storedSeconds } = device;
-  const { sending, send } = useSender();
+  const sender = useSender();
   // A field follows the node until it is edited, so saving does not undo another person's change.
   const [chosen, setChosen] = useState<Partial<Answers>>({});
   const [seconds, setSeconds] = useState<number | null>(null);
@@ -23,18 +23,24 @@ export function DeviceSettings({ device, title }: { device: Device; title: strin
     ...chosen,
   };
   const { safe, keep } = answers;
-  const isEdited = Object.keys(chosen).length > 0 || seconds !== null;
-  const save = async (event: SubmitEvent) => {
-    event.preventDefault();
-    if (safe === null) return;
+  const save = async () => {
+    if (safe === null) return false;
     const household = chosen.household ?? (offered || null);
     const input = { name, safe, keep, household, by_hand_seconds: seconds };
-    if (!(await send("action:switch.configure.v1", input))) return;
+    if (!(await sender.send("action:switch.configure.v1", input))) return false;
     setChosen({});
     setSeconds(null);
+    return true;
   };
   return (
-    <form class="card sentence" onSubmit={save}>
+    <Form
+      class="card sentence"
+      label="Its settings"
+      submits="Save"
+      done="Saved."
+      sender={sender}
+      save={save}
+    >
       <DeviceQuestions
         title={title}
         command={command}
@@ -52,15 +58,6 @@ export function DeviceSettings({ device, title }: { device: Device; title: strin
           set={setSeconds}
         />
       </p>
-      <div class="buttons">
-        <button type="submit" disabled={sending.state === "waiting"}>
-          Save
-        </button>
-      </div>
-      <div aria-live="polite">
-        {sending.state === "done" && !isEdited && <small>Saved.</small>}
-        <Failure sending={sending} />
-      </div>
-    </form>
+    </Form>
   );
 }

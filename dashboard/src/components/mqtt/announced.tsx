@@ -39,7 +39,7 @@ export function Announced({ mqtt }: { mqtt: Mqtt }) {
 
 function Device(props: { device: string; entities: Named[]; recorded: Mqtt["inputs"] }) {
   const { device, entities, recorded } = props;
-  const { sending, send } = useSender();
+  const { sending, send, isBusy } = useSender();
   const known = entities.filter(([, { input }]) => input !== null);
   const open = known.filter(([name]) => !Object.hasOwn(recorded, name));
   const record = async () => {
@@ -60,7 +60,7 @@ function Device(props: { device: string; entities: Named[]; recorded: Mqtt["inpu
         <b>{title}</b>
         {open.length > 0 && (
           <Allowed to="put" at={`/.althing/mqtt/inputs/${device}`}>
-            <button type="button" disabled={sending.state === "waiting"} onClick={record}>
+            <button type="button" disabled={isBusy} onClick={record}>
               Record<span class="unseen"> {title}</span>
             </button>
           </Allowed>

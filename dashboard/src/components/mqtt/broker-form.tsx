@@ -2,26 +2,28 @@ import { useState } from "preact/hooks";
 import type { Broker } from "../../mqtt.ts";
 import type { Input } from "../../operations.ts";
 import { useSender } from "../../send.ts";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 
 const CREDENTIAL = "mqtt-broker";
 
 interface Props {
   broker?: Broker;
   revision?: string | null | undefined;
-  done?: () => void;
+  close?: () => void;
 }
 
 /** Sets the broker. The settings of `broker` that have no field here stay. */
-export function BrokerForm({ broker, revision, done }: Props) {
+export function BrokerForm({ broker, revision, close }: Props) {
   const [seen] = useState(revision ?? "");
   const [typed, setTyped] = useState(broker?.address ?? "");
   const [user, setUser] = useState(broker?.user ?? "");
   const [secret, setSecret] = useState("");
-  const { sending, send } = useSender();
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
-    const address = typed.includes("://") ? typed.trim() : `mqtt://${typed.trim()}`;
+  const sender = useSender();
+  const address = typed.includes("://") ? typed.trim() : `mqtt://${typed.trim()}`;
+  // The node gives a stored password to no other address.
+  const needsPassword =
+    broker?.credential != null && user.trim() !== "" && address !== broker.address;
+  const save = async () => {
     const input: Input<"action:mqtt.set.v1"> = {
       address,
       user: user.trim() || null,
@@ -30,13 +32,21 @@ export function BrokerForm({ broker, revision, done }: Props) {
     if (input.user === null) input.credential = null;
     if (input.user !== null && secret !== "") {
       const credential = { name: CREDENTIAL, secret, receivers: [address], replace: true };
-      if (!(await send("action:credentials.store.v1", credential))) return;
+      if (!(await sender.send("action:credentials.store.v1", credential))) return false;
       input.credential = CREDENTIAL;
     }
-    if (await send("action:mqtt.set.v1", input)) done?.();
+    return sender.send("action:mqtt.set.v1", input);
   };
   return (
-    <form class="card broker" onSubmit={submit}>
+    <Form
+      class="card broker"
+      label="The broker"
+      submits="Connect"
+      done="The broker is saved."
+      sender={sender}
+      save={save}
+      close={close}
+    >
       <label class="field">
         <span>Broker address</span>
         <input
@@ -64,20 +74,16 @@ export function BrokerForm({ broker, revision, done }: Props) {
         <input
           type="password"
           value={secret}
-          placeholder={broker?.credential == null ? "" : "unchanged"}
+          required={needsPassword}
+          placeholder={broker?.credential == null || needsPassword ? "" : "unchanged"}
           autocomplete="new-password"
           onInput={(event) => setSecret(event.currentTarget.value)}
         />
       </label>
       <small>
         The broker gets all readings of the house. The password goes only to the broker.
+        {needsPassword && " Type it again for the new address."}
       </small>
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <button type="submit" disabled={sending.state === "waiting"}>
-        Connect
-      </button>
-    </form>
+    </Form>
   );
 }

@@ -5,8 +5,11 @@ import { type MqttInput, seriesOf } from "../../switches.ts";
 import { useTitles } from "../../titles/store.ts";
 import { plain, spanWords } from "../../words.ts";
 import { Allowed } from "../allowed.tsx";
+import { announce } from "../announcement.tsx";
 import { Duration } from "../automations/fields.tsx";
+import { Confirmation } from "../confirmation.tsx";
 import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 
 /** The node calls a reading stale after this many intervals without a message. */
 const MISSED_INTERVALS = 3;
@@ -52,23 +55,30 @@ export function RecordedInput(props: Props) {
           ))}
         </p>
       </Allowed>
-      {open === "Change" && <ChangeForm {...props} done={() => setOpen(null)} />}
-      {open === "Remove" && <Removal name={name} />}
+      {open === "Change" && <ChangeForm {...props} close={() => setOpen(null)} />}
+      {open === "Remove" && <Removal name={name} keep={() => setOpen(null)} />}
     </div>
   );
 }
 
-function ChangeForm({ name, input, revision, done }: Props & { done: () => void }) {
+function ChangeForm({ name, input, revision, close }: Props & { close: () => void }) {
   const { topic, field, unit, interval_s } = input;
   const [draft, setDraft] = useState({ topic, field: field ?? "", unit, interval_s, revision });
-  const { sending, send } = useSender();
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const sender = useSender();
+  const save = () => {
     const texts = { topic: draft.topic.trim(), field: draft.field.trim() || null };
-    if (await send("action:mqtt.add.v1", { ...draft, ...texts, name })) done();
+    return sender.send("action:mqtt.add.v1", { ...draft, ...texts, name });
   };
   return (
-    <form class="card broker" aria-label="Change the sensor" onSubmit={submit}>
+    <Form
+      class="card broker"
+      label="Change the sensor"
+      submits="Save"
+      done="The sensor is changed."
+      sender={sender}
+      save={save}
+      close={close}
+    >
       {TEXTS.map(([key, label]) => (
         <label key={key} class="field">
           <span>{label}</span>
@@ -95,32 +105,25 @@ function ChangeForm({ name, input, revision, done }: Props & { done: () => void 
         After {spanWords(MISSED_INTERVALS * draft.interval_s)} without a message it counts as
         silent. Its alarms then fire, and the devices of its rules go to their safe states.
       </small>
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <button type="submit" disabled={sending.state === "waiting"}>
-        Save
-      </button>
-    </form>
+    </Form>
   );
 }
 
-function Removal({ name }: { name: string }) {
-  const { sending, send } = useSender();
+function Removal({ name, keep }: { name: string; keep: () => void }) {
+  const { sending, send, isBusy } = useSender(() => announce("The sensor is removed."));
   return (
     <div class="card">
-      <p role="alert">
-        Stop recording it? Its history stays. Rules that name it keep their devices in their safe
-        states, until you change them.
-      </p>
-      <button
-        type="button"
-        class="problem"
-        disabled={sending.state === "waiting"}
-        onClick={() => send("action:mqtt.remove.v1", { name })}
+      <Confirmation
+        confirms="Remove it"
+        isOff={isBusy}
+        confirm={() => send("action:mqtt.remove.v1", { name })}
+        keep={keep}
       >
-        Remove it
-      </button>
+        <p role="alert">
+          Stop recording it? Its history stays. Rules that name it keep their devices in their safe
+          states, until you change them.
+        </p>
+      </Confirmation>
       <div aria-live="polite">
         <Failure sending={sending} />
       </div>

@@ -75,6 +75,7 @@ for (const size of Object.keys(SIZES) as Size[]) {
     await page.getByLabel("Name", { exact: true }).fill(`${size.toUpperCase()} ${WORD}`);
     await page.getByLabel("MQTT").check();
     await click(page, "Set the alarm");
+    await page.getByText("In a terminal").click();
     await page.getByText("althing mqtt set").waitFor();
     await page.getByLabel("MQTT").uncheck();
     await click(page, "Set the alarm");

@@ -351,7 +351,7 @@ test("a sensor takes any name, is listed before it reports, and is corrected", S
   await page.getByText("Record another topic").click();
   await addSensor("fridge", "Kühlschrank");
   await addSensor("sofa-mistyped", "Диван");
-  await press(page, "Change Диван: Temperature…");
+  await page.getByRole("button", { name: "Change Диван: Temperature" }).click();
   await field("Topic").fill("sofa");
   await check();
   await press(page, "Save");
@@ -397,12 +397,11 @@ test("the chart of a switch is labelled off and on", STEP, async () => {
   }`);
   await goTo(page, "#/sensors/mqtt-in/valve/state");
   await until("the labels", () => page.evaluate(`drawn.has("On") && drawn.has("Off")`));
-  await page.screenshot({ path: "/tmp/pd-chart.png", fullPage: true });
 });
 
 test("a sensor is removed, and a new address asks for the password again", STEP, async () => {
   await goTo(page, "#/devices");
-  await press(page, "Remove Диван: Temperature…");
+  await page.getByRole("button", { name: "Remove Диван: Temperature" }).click();
   await press(page, "Remove it");
   await page.getByRole("link", { name: "Диван: Temperature" }).waitFor({ state: "detached" });
   await press(page, "Change the broker…");

@@ -176,7 +176,9 @@ function lengthWords(seconds: number): string {
 /** A state lasts until the next report, so its last one reaches to the present. A gap would end it with a null. */
 function untilNow(past: Past): Past {
   const nowUs = nodeNow() * 1_000;
-  if (past.mean.at(-1) == null || nowUs <= (past.times_us.at(-1) ?? 0)) return past;
+  // A step that has both states does not tell which came last.
+  const isClear = past.min.at(-1) != null && past.min.at(-1) === past.max.at(-1);
+  if (!isClear || nowUs <= (past.times_us.at(-1) ?? 0)) return past;
   const held = (values: (number | null)[]) => [...values, ...values.slice(-1)];
   const { times_us: times, mean, min, max } = past;
   return { ...past, times_us: [...times, nowUs], mean: held(mean), min: held(min), max: held(max) };

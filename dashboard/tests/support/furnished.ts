@@ -53,7 +53,7 @@ export const SCREENS: Record<Route["page"], Screen> = {
     refusal,
   },
   alarms: { hash: "#/alarms", heading: "Alarms", words: "damp" },
-  alarm: { hash: "#/alarms/damp", heading: "damp", words: "above 80" },
+  alarm: { hash: "#/alarms/damp", heading: "Damp", words: "above 80" },
   "new-alarm": { hash: "#/new-alarm/", heading: "New alarm", words: "Name", refusal },
   apps: { hash: "#/apps", heading: "Apps", words: "No apps yet" },
   "open-app": { hash: "#/apps/absent/open", heading: "Could not open absent", words: "Try again" },

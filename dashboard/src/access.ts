@@ -7,7 +7,7 @@ import { Cell, useCell } from "./cell.ts";
 import type { Schemas } from "./operations.ts";
 
 const OWN = "query:access.key.v1";
-const POLL_EVERY_MS = 10_000;
+const POLL_EVERY_MS = 2_000;
 
 export type Grant = Schemas["Grant"];
 

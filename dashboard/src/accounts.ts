@@ -1,5 +1,6 @@
 // The answers of the operations on credentials and mailboxes, and their states in words.
 
+import { freeId, idOf } from "./ids.ts";
 import type { Schemas } from "./operations.ts";
 import type { Machine } from "./types.ts";
 
@@ -28,4 +29,25 @@ export const SECRETS = { password: "Password", "api-key": "API key", webhook: "W
 
 export function isTyped(kind: Credential["kind"]): kind is keyof typeof SECRETS {
   return Object.hasOwn(SECRETS, kind);
+}
+
+/** The name of each service that takes notifications at a webhook, and an example of its address. */
+export const SERVICES = {
+  ntfy: ["ntfy", "https://ntfy.sh/TOPIC"],
+  gotify: ["Gotify", "https://HOST/message?token=TOKEN"],
+  discord: ["Discord", "https://discord.com/api/webhooks/…"],
+  slack: ["Slack", "https://hooks.slack.com/services/…"],
+  webhook: ["Another webhook, as JSON", "https://…"],
+} as const;
+
+export type Service = keyof typeof SERVICES;
+
+export function formatOf(service: Service) {
+  return service === "webhook" ? null : service;
+}
+
+/** The id for a typed name. Programs ask for credentials and senders by id, so a name that is one stays as it is. */
+export function idFor(typed: string, fallback: string, taken: string[]): string {
+  const name = typed.trim();
+  return /^[a-z0-9_-]+$/.test(name) ? name : idOf(name) || freeId(fallback, taken);
 }

@@ -56,6 +56,15 @@ test("an owner reads the node's advice on an app's address", async (t) => {
   await page.getByText(advice).waitFor();
 });
 
+test("a disabled app leads an owner to its extension", async (t) => {
+  const apps = [{ name: "shop", title: "Shop", description: "", is_disabled: true }];
+  const error = { kind: "conflict", message: "the app shop is disabled" };
+  const page = await open(t, { [LIST]: { output: { apps } }, [OPEN]: { error } });
+  await goTo(page, "#/apps/shop/open");
+  await page.getByRole("link", { name: "Enable it under Extensions." }).click();
+  await page.waitForURL(/#\/extensions\/shop$/);
+});
+
 test("the way to an app survives signing in, by the form or by a link", async (t) => {
   const link = await world.node.page();
   const paste = async (page: Page) => {

@@ -136,7 +136,7 @@ describe("apps on three machines", { skip }, () => {
     await goTo(page, "#/extensions/neighbour");
     await shows(page, "Web app", NEIGHBOUR);
     await shows(page, "Web app", "the role household");
-    await page.getByLabel("Name of the sender").fill("fridge");
+    await page.getByLabel("Name of the sender").fill("Kühlschrank");
     await press(page, "Create a webhook");
     const url = await page.getByLabel("New webhook").locator("code").innerText();
     await checkPage(page);
@@ -147,7 +147,10 @@ describe("apps on three machines", { skip }, () => {
     const authority = host.file("althing.crt", await house.authority());
     const send = () => host.run("curl", "-fsS", "--cacert", authority, url);
     assert.equal(JSON.parse(await send()).visitor, null);
-    const hook = page.getByLabel("Webhooks").getByRole("listitem").filter({ hasText: "fridge" });
+    const hook = page
+      .getByLabel("Webhooks")
+      .getByRole("listitem")
+      .filter({ hasText: "kuhlschrank" });
     for (const name of ["Revoke…", "Revoke it"]) await hook.getByRole("button", { name }).click();
     await hook.waitFor({ state: "detached" });
     await assert.rejects(send, /error: 404/);

@@ -16,8 +16,10 @@ import { openIn } from "./support/world.ts";
 
 const node = new Machine();
 const got: string[] = [];
+let answering: Promise<void> = Promise.resolve();
 const webhook = createServer(async (request, response) => {
   got.push(await text(request));
+  await answering;
   response.end();
 });
 let browser: Browser;
@@ -76,7 +78,13 @@ test("a backup is set up, taken and ended without a restart", async () => {
   await check(page);
 
   await press(page, "Change…");
+  await page.getByLabel("Folder on this machine").fill("nope");
+  await page.getByLabel("Time of day").fill("13:00");
+  await press(page, "Save");
+  await page.getByText("is not an absolute path").waitFor();
+  assert.match(JSON.stringify(await node.call("query:backup.status.v1", {})), /"at":"04:30"/);
   await press(page, "Stop the schedule");
+  await press(page, "Stop it");
   await page.getByText("No schedule is set.").waitFor();
 });
 
@@ -98,9 +106,31 @@ test("notices go to a service, and no credential is replaced", async () => {
   await check(page);
   await press(page, "Send notifications there");
   await page.getByText("a notification goes to slack-2.").waitFor();
+  let answer = () => {};
+  answering = new Promise((resolve) => {
+    answer = resolve;
+  });
   await press(page, "Send a test");
+  await page.getByText("Sending the test…").waitFor();
+  answer();
   await page.getByText(/slack-2: sent/).waitFor();
   assert.match(got.join(), /"plain_text"/);
+});
+
+test("a webhook under Accounts has a service, and a name in any script", async () => {
+  const address = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/`;
+  const page = await openIn(await visitor(browser, "phone"), node, "#/accounts");
+  await press(page, "Add a credential");
+  await page.getByLabel("Name").fill("Чат");
+  await page.getByLabel("Kind").selectOption("Webhook address");
+  await page.getByLabel("Service").selectOption("Discord");
+  await page.locator("input[type=password]").fill(address);
+  await check(page);
+  await press(page, "Store");
+  await page.getByText("The credential is stored.").waitFor();
+  await node.call("action:alarm.set.v1", { name: "chat", needs: true, webhooks: ["webhook"] });
+  await node.call("action:alarm.try.v1", { name: "chat" });
+  assert.match(got.at(-1) ?? "", /"content"/);
 });
 
 test("a deleted file comes back from Care", async () => {

@@ -151,11 +151,18 @@ test("samples get thumbnails by buttons, go by one button, and do not come again
   const own = ["/receipts/samples/mine.txt", "/receipts/samples/sample-bakery.pdf"];
   for (const path of own) await house.put(path, "my own");
   await goTo(page, "#/");
-  await press(page, "Remove the samples");
+  await press(page, "Remove the samples…");
+  await press(page, "Remove them");
   await page.getByLabel("Samples").waitFor({ state: "detached" });
   assert.deepEqual(await keys("/receipts/samples/"), own);
   await until("the end of the rules", async () => (await rules()).length === 0);
   assert.deepEqual([...(await keys("/photos/")), ...(await keys("/processed_photos/"))], []);
+  await goTo(page, "#/extensions/photos");
+  await page.getByRole("button", { name: "Disable" }).dblclick({ delay: 60 });
+  await press(page, "Remove…");
+  await checkPage(page);
+  await press(page, "Remove it");
+  await page.getByRole("button", { name: "Install photos" }).waitFor();
   await page.context().close();
 
   // The receipts have their turn after the pictures, so their new mark shows that the pictures had theirs.

@@ -111,6 +111,7 @@ test("an account is connected, outlives a kill, is revoked, and is connected aga
   const house = await openIn(await visitor(browser, "phone"), home);
   const message = house.getByText("The account work must be connected again");
   await message.waitFor();
+  await house.locator('.needs a[href="#/accounts"]').waitFor();
   assert.match(await home.printed("status").catch((error) => error.stdout), new RegExp(command));
 
   provider.service.once("beforeAuthorizeRedirect", ({ url }: MutableRedirectUri) => {

@@ -89,6 +89,9 @@ test("people have names in any script, and can be renamed", async () => {
   for (const token of tokens) await named.call("query:house.show.v1", {}, token);
   const item = page.getByRole("listitem").filter({ hasText: "爷爷" });
   await item.getByRole("button", { name: "Rename…" }).click();
+  await page.getByLabel("New name").fill("бабушка");
+  await press(page, "Save the name");
+  await page.getByText("somebody else has it").waitFor();
   await page.getByLabel("New name").fill("<b>Opa</b>");
   await check(page);
   await press(page, "Save the name");
@@ -138,12 +141,14 @@ test("the first visitor becomes an owner, who can take over what a revoked perso
   t.after(() => machine.remove());
   await machine.up();
   const page = await open(machine, "#/");
+  await page.locator(".menu-item", { hasText: "This machine" }).waitFor({ state: "attached" });
   await page.getByLabel("What are you called?").fill("Olga");
   await check(page);
   await press(page, "Make me the owner");
   await page.getByLabel("What are you called?").waitFor({ state: "detached" });
   await page.getByRole("link", { name: "Invite your family" }).click();
   await page.getByText("You · Has full access").waitFor();
+  await page.locator(".menu-item", { hasText: "Olga" }).waitFor({ state: "attached" });
   assert.equal(await page.getByRole("button", { name: "Revoke…" }).count(), 0);
 
   const token = await addOperator(page, "Ann");
@@ -179,6 +184,7 @@ test("the first visitor becomes an owner, who can take over what a revoked perso
   await press(page, "Add a credential…");
   await page.getByLabel("Name").fill("doorbell");
   await page.getByLabel("Kind").selectOption("Webhook address");
+  await page.getByLabel("Service").selectOption("ntfy");
   await page.locator("input[type=password]").fill("https://ntfy.example.com/door");
   await press(page, "Store");
   await page.getByText("A webhook address").waitFor();
@@ -227,7 +233,8 @@ test("a guest sees one folder, beside the owner's tab, until the link is taken b
 
 test("a laptop is invited without a vote, and may sleep", async () => {
   const page = await open(home, "#/machines");
-  await press(page, "Add a laptop");
+  await page.getByRole("button", { name: "Add a laptop" }).dblclick({ delay: 60 });
+  await page.getByText("such as a laptop").waitFor();
   await page.getByText(/althing join \S+ --set node\.often_off=true/).waitFor();
   const { invites } = await home.run<{ invites: { role: string }[] }>("members");
   assert.deepEqual(

@@ -52,6 +52,23 @@ test("an owner's code brings a person back to their private folder", async (t) =
   await row.getByRole("button", { name: "Show a code" }).click();
   await forgetAndEnter(ben, await shownCode(ann));
   await ben.getByText("diary.txt").waitFor();
+  await row.getByText("Signed in:").waitFor();
+  assert.equal(await row.locator("code").count(), 0);
+  await press(ann, "Show another code");
+  await shownCode(ann);
+});
+
+test("somebody who may only view is offered a phone once they may write, without a reload", async (t) => {
+  const added = await family.node.call("action:person.add.v1", { name: "Vera", role: "reader" });
+  const link = `${family.node.address}/#token=${(added as { token: string }).token}`;
+  const page = await family.follow(t, link, "#/connect");
+  await page.getByRole("button", { name: "Connect a computer…" }).waitFor();
+  const setUp = page.getByRole("button", { name: "Set up a phone…" });
+  assert.equal(await setUp.count(), 0);
+  await family.node.run("private", "add", "/camera/vera", "vera");
+  await setUp.click({ timeout: 8_000 });
+  await press(page, "Create the password");
+  await page.getByText("Photos go to /camera/vera/phone").waitFor();
 });
 
 test("a member signs out a lost phone from her laptop, and keeps her private folder", async (t) => {

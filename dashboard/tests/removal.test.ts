@@ -38,7 +38,7 @@ test("the only keeper is removed only after the loss was named and accepted", as
   const page = await openIn(await visitor(browser, "phone"), pi, "#/machines");
   const machines = page.getByRole("list", { name: "Machines" });
   const press = (name: string) => machines.getByRole("button", { name, exact: true }).click();
-  await press("Remove…");
+  await machines.getByRole("button", { name: "Remove…" }).dblclick({ delay: 60 });
   await check(page);
   await press("Remove it");
   await machines.getByText("no other member has a complete copy of 1 file").waitFor();

@@ -15,8 +15,8 @@ import { Result } from "./result.tsx";
 export function AnyMethod({ program }: { program: string }) {
   const [method, setMethod] = useState("");
   const [args, setArgs] = useState("");
-  const { sending, send, forget } = useSender<ProgramOperation>();
-  const isStuck = sending.state === "waiting" || isRefused(sending);
+  const { sending, isBusy, send, forget } = useSender<ProgramOperation>();
+  const isStuck = isBusy || isRefused(sending);
   const choose = (name: string) => {
     setMethod(name);
     forget();

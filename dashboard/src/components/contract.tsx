@@ -112,7 +112,7 @@ function Fill({ program, way, method, schema }: MethodProps & { schema: Schema |
   const form = part?.is === "anything" ? null : schema;
   const takesNothing = part?.is === "object" && part.fields.length === 0 && part.others === null;
   const [draft, setDraft] = useState(() => draftFor(form));
-  const { sending, send } = useSender<ProgramOperation>();
+  const { sending, isBusy, send } = useSender<ProgramOperation>();
   const name = plain(method.name);
   const submit = (event: Event) => {
     event.preventDefault();
@@ -128,7 +128,7 @@ function Fill({ program, way, method, schema }: MethodProps & { schema: Schema |
           <button
             type="submit"
             class={way === "query" ? "second" : ""}
-            disabled={sending.state === "waiting" || isRefused(sending)}
+            disabled={isBusy || isRefused(sending)}
           >
             {WAYS[way].words}
           </button>

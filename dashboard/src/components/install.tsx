@@ -12,7 +12,7 @@ interface Props {
 /** A button that installs bundled packages or models, and its progress. */
 export function Install({ names, label, isReady = false }: Props) {
   const own = useInstallation(names);
-  if (!own.isAllowed) return <p class="soft">An owner of the realm can install this here.</p>;
+  if (!own.isAllowed) return <p class="soft">An owner of the house can install this here.</p>;
   return (
     <>
       <div class="buttons">

@@ -42,7 +42,7 @@ export function MessageForm({ actor, program }: { actor: string; program: string
 
 function Send({ actor, schema }: { actor: string; schema: Schema | null }) {
   const [draft, setDraft] = useState(() => draftFor(schema));
-  const { sending, send, forget } = useSender<"action:actor.request.v1">();
+  const { sending, isBusy, send, forget } = useSender<"action:actor.request.v1">();
 
   const submit = (event: Event) => {
     event.preventDefault();
@@ -57,7 +57,7 @@ function Send({ actor, schema }: { actor: string; schema: Schema | null }) {
     <form class="card" onSubmit={submit} onChange={choose}>
       <Compose schema={schema} label="Message" draft={draft} onChange={setDraft} />
       <div class="buttons">
-        <button type="submit" disabled={sending.state === "waiting"}>
+        <button type="submit" disabled={isBusy}>
           Send
         </button>
         <ToJson draft={draft} onChange={setDraft} />

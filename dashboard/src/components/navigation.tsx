@@ -1,5 +1,6 @@
 import { LogOut, Menu, X } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useAccess } from "../access.ts";
 import { useCell } from "../cell.ts";
 import { house } from "../live.ts";
 import { type Entry, type Group, sectionOf } from "../menu.ts";
@@ -115,11 +116,13 @@ function ProblemCount() {
 
 function SignOut() {
   const you = useYou();
+  const { managesNode } = useAccess();
   return (
     <button type="button" class="menu-item" onClick={() => signOutWithApps(you)}>
       <LogOut aria-hidden="true" size={20} />
       <span>Sign out</span>
       {you && <small>{plain(you.name)}</small>}
+      {managesNode && <small>This machine</small>}
     </button>
   );
 }

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { useSender } from "../send.ts";
 import { type NewTitle, useTitles } from "../titles/store.ts";
 import { TITLE_CHARS_MAX, titleIn, titleOf } from "../titles/titles.ts";
-import { Failure } from "./failure.tsx";
+import { Form } from "./form.tsx";
 
 const LISTS = { series: "series", automation: "automations", person: "people" } as const;
 
@@ -18,25 +18,30 @@ export function Rename({ label = "Rename…", ...subject }: Subject & { label?: 
   };
   return (
     <>
-      <button ref={button} type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+      <button ref={button} type="button" aria-expanded={isOpen} onClick={() => setOpen(true)}>
         {label}
       </button>
-      {isOpen && <TitleForm {...subject} done={close} />}
+      {isOpen && <TitleForm {...subject} close={close} />}
     </>
   );
 }
 
-function TitleForm({ kind, id, done }: Subject & { done: () => void }) {
+function TitleForm({ kind, id, close }: Subject & { close: () => void }) {
   const [typed, setTyped] = useState(titleIn(useTitles().given[LISTS[kind]], id) ?? "");
-  const { sending, send } = useSender();
+  const sender = useSender();
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current?.focus(), []);
-  const save = async (event: SubmitEvent) => {
-    event.preventDefault();
-    if (await send("action:title.set.v1", { kind, id, title: titleOf(typed) })) done();
-  };
+  const save = () => sender.send("action:title.set.v1", { kind, id, title: titleOf(typed) });
   return (
-    <form class="card rename" onSubmit={save}>
+    <Form
+      class="card rename"
+      label="Rename"
+      submits="Save the name"
+      done="The name is saved."
+      sender={sender}
+      save={save}
+      close={close}
+    >
       <label class="field">
         <span>New name</span>
         <input
@@ -48,13 +53,7 @@ function TitleForm({ kind, id, done }: Subject & { done: () => void }) {
           onInput={(event) => setTyped(event.currentTarget.value)}
         />
       </label>
-      <small>Leave it empty to go by the ID again.</small>
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <button type="submit" disabled={sending.state === "waiting"}>
-        Save the name
-      </button>
-    </form>
+      <small>Leave it empty to remove the name that was given here.</small>
+    </Form>
   );
 }

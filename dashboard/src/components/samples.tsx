@@ -3,6 +3,7 @@ import { useAccess } from "../access.ts";
 import { refreshAll, useAnswer } from "../answer.ts";
 import { removeSamples } from "../samples.ts";
 import type { Sending } from "../send.ts";
+import { AskFirst } from "./ask-first.tsx";
 import { Failure } from "./failure.tsx";
 
 const MARKS = "/page/samples/";
@@ -38,12 +39,14 @@ function Added() {
       <p>
         <b>This house has samples:</b> {parts.map(([, words]) => words).join("; ")}.
       </p>
-      <div class="buttons">
-        <button type="button" disabled={sending.state === "waiting"} onClick={remove}>
-          Remove the samples
-        </button>
-        <small>Your own files stay.</small>
-      </div>
+      <AskFirst
+        words={["Remove the samples…", "Remove them"]}
+        keeps="Keep them"
+        isOff={sending.state === "waiting"}
+        confirm={remove}
+      >
+        The samples do not come back. Your own files stay.
+      </AskFirst>
       <div aria-live="polite">
         <Failure sending={sending} />
       </div>

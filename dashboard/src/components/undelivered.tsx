@@ -10,7 +10,7 @@ import { Time } from "./time.tsx";
 /** Messages that no actor took, why, and a button that sends each again. */
 export function UndeliveredMessages() {
   const { value } = useAnswer("query:actor.letters.v1");
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   if (!value || value.letters.length === 0) return null;
   const retry = (actor: string, letter: number) => {
     void send("action:actor.retry.v1", { actor, letter });
@@ -28,7 +28,7 @@ export function UndeliveredMessages() {
             </p>
             <ShowJson value={message} label={`Message ${letter}`} />
             <Allowed to="actor/retry">
-              <button type="button" onClick={() => retry(actor, letter)}>
+              <button type="button" disabled={isBusy} onClick={() => retry(actor, letter)}>
                 Send again
               </button>
             </Allowed>

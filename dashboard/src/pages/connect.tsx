@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
 import { useAnswer } from "../answer.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { ConnectForm } from "../components/connect/form.tsx";
 import { ConnectedDevices } from "../components/connect/list.tsx";
 import type { DeviceKind } from "../components/connect/systems.ts";
@@ -9,7 +10,7 @@ import { Introduction } from "../components/people/introduction.tsx";
 import { SignedIn } from "../components/people/signed-in.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
-import { useYou } from "../people.ts";
+import { type Person, useYou } from "../people.ts";
 import { to } from "../route.ts";
 import "../style/people.css";
 import "../style/connect.css";
@@ -38,16 +39,18 @@ export function ConnectPage() {
       )}
       {kind === null && value !== null && (
         <div class="buttons">
-          <button type="button" onClick={() => setKind("phone")}>
-            Set up a phone…
-          </button>
+          <Allowed to="put">
+            <button type="button" onClick={() => setKind("phone")}>
+              Set up a phone…
+            </button>
+          </Allowed>
           <button type="button" onClick={() => setKind("computer")}>
             Connect a computer…
           </button>
         </div>
       )}
       <h2>Use this page on another device</h2>
-      <OwnCode />
+      <OwnCode you={you} />
       {you && (
         <>
           <h2>Where you are signed in</h2>
@@ -62,7 +65,7 @@ export function ConnectPage() {
   );
 }
 
-function OwnCode() {
+function OwnCode({ you }: { you: Person | undefined }) {
   const [isShown, setShown] = useState(false);
   if (useAccess().managesNode) {
     return (
@@ -72,7 +75,7 @@ function OwnCode() {
       </p>
     );
   }
-  if (isShown) return <SignInCode close={() => setShown(false)} />;
+  if (isShown) return <SignInCode person={you} close={() => setShown(false)} />;
   return (
     <>
       <p class="soft">

@@ -1,9 +1,11 @@
 import { useState } from "preact/hooks";
 import { contentsOf, type Difference, folderOf, type Volume, ZFS } from "../capsules/zfs.ts";
 import { Allowed } from "../components/allowed.tsx";
+import { AskFirst } from "../components/ask-first.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Pages } from "../components/capsules/pages.tsx";
 import { Failure } from "../components/failure.tsx";
+import { Form } from "../components/form.tsx";
 import { Time } from "../components/time.tsx";
 import { to } from "../route.ts";
 import { isRefused, useSender } from "../send.ts";
@@ -31,18 +33,26 @@ export function DatasetPage({ name }: { name: string }) {
 
 function NewSnapshot({ dataset }: { dataset: string }) {
   const [name, setName] = useState("");
-  const { sending, send, forget } = useSender();
-  const take = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const sender = useSender();
+  const take = async () => {
     const args = { dataset, name: name.trim() };
-    if (await send(CALL, { program: ZFS, method: "snapshot", args })) setName("");
+    const taken = await sender.send(CALL, { program: ZFS, method: "snapshot", args });
+    if (taken) setName("");
+    return taken;
   };
   const type = (text: string) => {
     setName(text);
-    forget();
+    sender.forget();
   };
   return (
-    <form class="card" onSubmit={take}>
+    <Form
+      label="New snapshot"
+      submits="Take a snapshot"
+      done="The snapshot is taken."
+      sender={sender}
+      save={take}
+      isOff={isRefused(sender.sending)}
+    >
       <label class="field">
         <span>Name of a new snapshot</span>
         <input
@@ -56,13 +66,7 @@ function NewSnapshot({ dataset }: { dataset: string }) {
           onInput={(event) => type(event.currentTarget.value)}
         />
       </label>
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <button type="submit" disabled={sending.state === "waiting" || isRefused(sending)}>
-        Take a snapshot
-      </button>
-    </form>
+    </Form>
   );
 }
 
@@ -93,7 +97,7 @@ function Snapshot({ dataset, snapshot }: Props) {
 
 /** The button stands below the changes, so a person sees the loss before causing it. */
 function Since({ dataset, snapshot }: Props) {
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   const rollback = { program: ZFS, method: "rollback", args: { snapshot: snapshot.name } };
   const args = { from: snapshot.name, to: dataset };
   return (
@@ -111,17 +115,16 @@ function Since({ dataset, snapshot }: Props) {
               </li>
             ))}
           </ul>
-          <p>Rolling back undoes all changes. Only a later snapshot can bring them back.</p>
           <Failure sending={sending} />
           <Allowed to="zfs/rollback">
-            <button
-              type="button"
-              class="problem"
-              disabled={sending.state === "waiting" || isRefused(sending)}
-              onClick={() => send(CALL, rollback)}
+            <AskFirst
+              words={["Roll back…", "Roll back"]}
+              keeps="Keep the changes"
+              isOff={isBusy || isRefused(sending)}
+              confirm={() => send(CALL, rollback)}
             >
-              Roll back
-            </button>
+              Rolling back undoes all changes. Only a later snapshot can bring them back.
+            </AskFirst>
           </Allowed>
         </div>
       )}

@@ -1,8 +1,10 @@
 import { SETTINGS } from "../access.ts";
 import { isKind } from "../api.ts";
 import { Allowed } from "../components/allowed.tsx";
+import { announce } from "../components/announcement.tsx";
 import { AppFacts } from "../components/apps/facts.tsx";
 import { Webhooks } from "../components/apps/webhooks.tsx";
+import { AskFirst } from "../components/ask-first.tsx";
 import { Command } from "../components/command.tsx";
 import { useAction } from "../components/extensions/action.tsx";
 import { Grants } from "../components/extensions/grants.tsx";
@@ -65,6 +67,11 @@ function State({ extension, active }: { extension: Extension; active: Version })
   const { act, isBusy, outcome } = useAction();
   const [dot, words] = STATES[state];
   const isOff = state === "disabled";
+  const remove = async () => {
+    if (!(await act("action:extension.remove.v1", { name }))) return;
+    announce("The extension is removed.");
+    location.hash = to.extensions;
+  };
   return (
     <section class="card" aria-label="State">
       <div class="apart wraps">
@@ -119,6 +126,14 @@ function State({ extension, active }: { extension: Extension; active: Version })
           </p>
           <Command>althing extension rekey</Command>
         </>
+      )}
+      {isOff && (
+        <Allowed to="put" at={SETTINGS}>
+          <AskFirst words={["Remove…", "Remove it"]} isOff={isBusy} confirm={remove}>
+            Its versions, permissions and own credentials are deleted, and its open jobs are
+            cancelled. Its files and stored data stay.
+          </AskFirst>
+        </Allowed>
       )}
       {outcome}
     </section>

@@ -30,15 +30,14 @@ export function JobPage({ id }: { id: number }) {
 
 function State({ job }: { job: Job }) {
   const { id, state, waits, error } = job;
-  const { sending, send } = useSender();
-  const isBusy = sending.state === "waiting";
+  const { sending, isBusy, send } = useSender();
   const button = (verb: "cancel" | "retry", words = capital(verb)) => (
-    // Cancel turns into Retry, so the second click of a double click must not count.
+    // Cancel turns into Retry, and keeps the focus, which `disabled` would take from it.
     <Allowed to={`jobs.${verb}`}>
       <button
         type="button"
         aria-disabled={isBusy}
-        onClick={({ detail }) => !isBusy && detail < 2 && send(`action:jobs.${verb}.v1`, { id })}
+        onClick={() => !isBusy && send(`action:jobs.${verb}.v1`, { id })}
       >
         {words}
       </button>

@@ -1,4 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
+import { SETTINGS, useAccess } from "../access.ts";
+import { useAnswer } from "../answer.ts";
 import { Away, call } from "../api.ts";
 import { allowBounce } from "../bounces.ts";
 import { Problem } from "../components/problem.tsx";
@@ -22,7 +24,7 @@ export function OpenAppPage({ visit }: { visit: AppVisit }) {
       <Title tab={name}>{error ? `Could not open ${name}` : `Opening ${name}…`}</Title>
       {error && (
         <div class="card">
-          <Problem error={error} />
+          <Obstacle name={visit.name} error={error} />
           <div class="buttons">
             <button type="button" onClick={retry}>
               Try again
@@ -32,6 +34,22 @@ export function OpenAppPage({ visit }: { visit: AppVisit }) {
         </div>
       )}
     </>
+  );
+}
+
+function Obstacle({ name, error }: { name: string; error: Error }) {
+  const app = useAnswer("query:app.list.v1").value?.apps.find((it) => it.name === name);
+  const isOwner = useAccess().may("put", SETTINGS);
+  if (!app?.is_disabled) return <Problem error={error} />;
+  return (
+    <p>
+      This app is disabled.{" "}
+      {isOwner ? (
+        <a href={to.extension(name)}>Enable it under Extensions.</a>
+      ) : (
+        "An owner can enable it."
+      )}
+    </p>
   );
 }
 

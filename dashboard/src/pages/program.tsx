@@ -4,7 +4,7 @@ import { isDenied } from "../api.ts";
 import { Allowed } from "../components/allowed.tsx";
 import { AnyMethod } from "../components/any-method.tsx";
 import { UseContract } from "../components/contract.tsx";
-import { Failure } from "../components/failure.tsx";
+import { Form } from "../components/form.tsx";
 import { ProgramLines } from "../components/log-lines.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
@@ -63,18 +63,26 @@ export function ProgramPage({ id }: { id: string }) {
 
 function NewActor({ program }: { program: string }) {
   const [id, setId] = useState("");
-  const { sending, send, forget } = useSender();
-  const make = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const sender = useSender();
+  const make = async () => {
     const actor = id.trim();
-    if (await send("action:actor.spawn.v1", { actor, program })) location.hash = to.actor(actor);
+    const made = await sender.send("action:actor.spawn.v1", { actor, program });
+    if (made) location.hash = to.actor(actor);
+    return made;
   };
   const name = (text: string) => {
     setId(text);
-    forget();
+    sender.forget();
   };
   return (
-    <form class="card" onSubmit={make}>
+    <Form
+      label="New actor"
+      submits="Create it"
+      done={null}
+      sender={sender}
+      save={make}
+      isOff={isRefused(sender.sending)}
+    >
       <label class="field">
         <span>Name of a new actor</span>
         <input
@@ -88,13 +96,6 @@ function NewActor({ program }: { program: string }) {
           onInput={(event) => name(event.currentTarget.value)}
         />
       </label>
-      <Failure sending={sending} />
-      <div class="buttons">
-        <button type="submit" disabled={sending.state === "waiting" || isRefused(sending)}>
-          {" "}
-          Create it{" "}
-        </button>
-      </div>
-    </form>
+    </Form>
   );
 }

@@ -3,8 +3,8 @@
 import { useState } from "preact/hooks";
 import { type Credential, isTyped, type Mailbox, SECRETS } from "../../accounts.ts";
 import { useSender } from "../../send.ts";
-import { Failure } from "../failure.tsx";
-import { Buttons, Field, imapAddress, read, type Typed } from "./fields.tsx";
+import { Form, type Typed } from "../form.tsx";
+import { Field, imapAddress } from "./fields.tsx";
 
 const STORE = "action:credentials.store.v1";
 
@@ -20,7 +20,7 @@ interface MailboxProps {
 export function ChangeMailbox({ mailbox: current, login, sharesLogin, close }: MailboxProps) {
   // The form keeps what it was opened with, so it must not adopt a later revision.
   const [mailbox] = useState(current);
-  const { sending, send } = useSender();
+  const sender = useSender();
   const [folder, secondFolder] = mailbox.folders;
   const changeLogin = ({ name, receivers = [] }: Credential, address: string, typed: Typed) => {
     const [user, secret] = [typed("user").trim(), typed("secret")];
@@ -30,12 +30,15 @@ export function ChangeMailbox({ mailbox: current, login, sharesLogin, close }: M
       user,
       receivers: address === mailbox.address ? receivers : [...others, address],
     };
-    return send(STORE, { name, ...settings, ...(secret !== "" && { secret, replace: true }) });
+    return sender.send(STORE, {
+      name,
+      ...settings,
+      ...(secret !== "" && { secret, replace: true }),
+    });
   };
-  const submit = async (event: SubmitEvent) => {
-    const typed = read(event);
+  const save = async (typed: Typed) => {
     const address = login ? imapAddress(typed("server")) : mailbox.address;
-    if (login && !(await changeLogin(login, address, typed))) return;
+    if (login && !(await changeLogin(login, address, typed))) return null;
     const folders = secondFolder === undefined ? [typed("folder").trim()] : mailbox.folders;
     const input = {
       account: mailbox.name,
@@ -43,10 +46,17 @@ export function ChangeMailbox({ mailbox: current, login, sharesLogin, close }: M
       revision: mailbox.revision ?? null,
       verify: true,
     };
-    if (await send("action:mail.connect.v1", input)) close();
+    return sender.send("action:mail.connect.v1", input);
   };
   return (
-    <form class="card" aria-label={`Change ${mailbox.name}`} onSubmit={submit}>
+    <Form
+      label={`Change ${mailbox.name}`}
+      submits="Save"
+      done="The mailbox is saved."
+      sender={sender}
+      save={save}
+      close={close}
+    >
       {login && (
         <>
           <Field name="server" label="IMAP server" stored={mailbox.address} />
@@ -58,22 +68,17 @@ export function ChangeMailbox({ mailbox: current, login, sharesLogin, close }: M
       {secondFolder === undefined && (
         <Field name="folder" label="Folder to copy" stored={folder ?? ""} />
       )}
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <Buttons label="Save" isOff={sending.state === "waiting"} close={close} />
-    </form>
+    </Form>
   );
 }
 
 export function ChangeCredential(props: { credential: Credential; close: () => void }) {
   const [{ name, kind, user, receivers, revision }] = useState(props.credential);
-  const { sending, send } = useSender();
+  const sender = useSender();
   const [receiver, secondReceiver] = receivers ?? [];
   // The node does not show all settings of the other kinds, so giving them again would lose some.
   const isLogin = kind === "password" && receiver !== undefined && secondReceiver === undefined;
-  const submit = async (event: SubmitEvent) => {
-    const typed = read(event);
+  const save = async (typed: Typed) => {
     const input = {
       name,
       revision: revision ?? null,
@@ -84,17 +89,20 @@ export function ChangeCredential(props: { credential: Credential; close: () => v
         replace: true,
       }),
     };
-    if (await send(STORE, input)) props.close();
+    return sender.send(STORE, input);
   };
   return (
-    <form class="card" aria-label={`Change ${name}`} onSubmit={submit}>
+    <Form
+      label={`Change ${name}`}
+      submits="Save"
+      done="The credential is saved."
+      sender={sender}
+      save={save}
+      close={props.close}
+    >
       {isLogin && <Field name="receiver" label="Only for this address" stored={receiver} />}
       {isLogin && <Field name="user" label="User" stored={user ?? ""} />}
       <Field name="secret" label={isTyped(kind) ? SECRETS[kind] : "Secret"} />
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <Buttons label="Save" isOff={sending.state === "waiting"} close={props.close} />
-    </form>
+    </Form>
   );
 }

@@ -24,7 +24,7 @@ export function Credentials() {
           <Item key={credential.name} credential={credential} />
         ))}
       </ul>
-      {value && <Opener label="Add a credential…" Form={CredentialForm} />}
+      {value && <Opener label="Add a credential…" Opened={CredentialForm} />}
     </section>
   );
 }

@@ -6,16 +6,6 @@ export function imapAddress(typed: string): string {
   return server.includes("://") ? server : `imaps://${server}`;
 }
 
-/** Gives what was typed into the field `name`. */
-export type Typed = (name: string) => string;
-
-/** Intercepts the submission of a form. */
-export function read(event: SubmitEvent): Typed {
-  event.preventDefault();
-  const fields = new FormData(event.currentTarget as HTMLFormElement);
-  return (name) => String(fields.get(name) ?? "");
-}
-
 interface FieldProps {
   name: string;
   label: string;
@@ -41,26 +31,5 @@ export function Field({ name, label, example, stored, isOptional = false }: Fiel
         {...kind}
       />
     </label>
-  );
-}
-
-export function Buttons({
-  label,
-  isOff,
-  close,
-}: {
-  label: string;
-  isOff: boolean;
-  close: () => void;
-}) {
-  return (
-    <div class="buttons">
-      <button type="submit" disabled={isOff}>
-        {label}
-      </button>
-      <button type="button" onClick={close}>
-        Cancel
-      </button>
-    </div>
   );
 }

@@ -1,14 +1,13 @@
 import { useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
-import { SECRETS } from "../../accounts.ts";
-import { nameOf } from "../../alarms.ts";
+import { formatOf, idFor, SECRETS, SERVICES, type Service } from "../../accounts.ts";
 import { useAnswer } from "../../answer.ts";
 import type { Input } from "../../operations.ts";
 import { useSender } from "../../send.ts";
 import { plain } from "../../words.ts";
 import { Allowed } from "../allowed.tsx";
-import { Failure } from "../failure.tsx";
-import { Buttons, Field, imapAddress, read } from "./fields.tsx";
+import { Form, type Typed } from "../form.tsx";
+import { Field, imapAddress } from "./fields.tsx";
 
 const STORE = "action:credentials.store.v1";
 const RECEIPTS = "/receipts/";
@@ -18,9 +17,9 @@ interface Props {
 }
 
 /** A closed form is gone, and the typed secret with it. */
-export function Opener({ label, Form }: { label: string; Form: typeof MailboxForm }) {
+export function Opener({ label, Opened }: { label: string; Opened: typeof MailboxForm }) {
   const [isOpen, setOpen] = useState(false);
-  if (isOpen) return <Form close={() => setOpen(false)} />;
+  if (isOpen) return <Opened close={() => setOpen(false)} />;
   return (
     <Allowed to="put" at="/.althing/credentials">
       <p class="more">
@@ -33,35 +32,44 @@ export function Opener({ label, Form }: { label: string; Form: typeof MailboxFor
 }
 
 export function MailboxForm({ close }: Props) {
-  const { sending, send } = useSender();
-  const mailboxes = useAnswer("query:mail.accounts.v1").value?.accounts;
+  const sender = useSender();
+  const mailboxes = useAnswer("query:mail.accounts.v1").value?.accounts ?? [];
   const [name, setName] = useState("mail");
   // After a refused mailbox, the credential of this form is there, and the next try may replace it.
   const [stored, setStored] = useState<string | null>(null);
-  const account = nameOf({ name });
-  const hasCredential = useHasCredential(account) && account !== stored;
+  const taken = [
+    ...useCredentialNames().filter((it) => it !== stored),
+    ...mailboxes.map((it) => it.name),
+  ];
+  const account = idFor(name, "mail", taken);
   const { privateFolders } = useAccess();
   const [folder, setFolder] = useState("");
   const [place, setPlace] = useState(RECEIPTS);
   const isExposed = folder.trim().toLowerCase() === "inbox" && place === RECEIPTS;
-  const isWaiting = sending.state === "waiting";
-  const isTaken = !isWaiting && (hasCredential || !!mailboxes?.some((it) => it.name === account));
-  const submit = async (event: SubmitEvent) => {
-    const typed = read(event);
+  const isTaken = sender.sending.state !== "waiting" && taken.includes(account);
+  const save = async (typed: Typed) => {
     const address = imapAddress(typed("server"));
     const login = { user: typed("user").trim(), secret: typed("secret") };
     const credential = { name: account, receivers: [address], replace: account === stored };
-    if (!(await send(STORE, { ...credential, ...login }))) return;
+    if (!(await sender.send(STORE, { ...credential, ...login }))) return null;
     setStored(account);
     const folders = [folder.trim()].filter((name) => name !== "");
     const path = `${place}mail/${account}`;
     const source = { address, credential: account, folders, path, shared: typed("shared") !== "" };
     const input = { account, source, revision: "", verify: true };
-    if (await send("action:mail.connect.v1", input)) close();
+    return sender.send("action:mail.connect.v1", input);
   };
   return (
-    <form class="card" aria-label="New mailbox" onSubmit={submit}>
-      <Name name={name} set={setName} isTaken={isTaken} />
+    <Form
+      label="New mailbox"
+      submits="Connect"
+      done="The mailbox is connected."
+      sender={sender}
+      save={save}
+      close={close}
+      isOff={isTaken}
+    >
+      <Name name={name} id={account} set={setName} isTaken={isTaken} />
       <Field name="server" label="IMAP server" example="imap.example.com" />
       <Field name="user" label="User" />
       <Field name="secret" label="Password" />
@@ -93,35 +101,36 @@ export function MailboxForm({ close }: Props) {
           Others may read every email in this inbox
         </label>
       )}
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <Buttons label="Connect" isOff={isWaiting || isTaken} close={close} />
-    </form>
+    </Form>
   );
 }
 
 export function CredentialForm({ close }: Props) {
-  const { sending, send } = useSender();
+  const sender = useSender();
   const [name, setName] = useState("");
   const [kind, setKind] = useState<keyof typeof SECRETS>("password");
-  const isWaiting = sending.state === "waiting";
-  const isTaken = useHasCredential(nameOf({ name })) && !isWaiting;
-  const submit = async (event: SubmitEvent) => {
-    const typed = read(event);
-    const input: Input<typeof STORE> = {
-      name: nameOf({ name }),
-      secret: typed("secret"),
-      revision: "",
-    };
-    if (kind !== "webhook") input.receivers = [typed("receiver").trim()];
+  const taken = useCredentialNames();
+  const id = idFor(name, kind, taken);
+  const isTaken = sender.sending.state !== "waiting" && taken.includes(id);
+  const save = (typed: Typed) => {
+    const input: Input<typeof STORE> = { name: id, secret: typed("secret"), revision: "" };
+    if (kind === "webhook") input.format = formatOf(typed("service") as Service);
+    else input.receivers = [typed("receiver").trim()];
     if (kind === "password") input.user = typed("user").trim();
     if (kind === "api-key") input.api_key = true;
-    if (await send(STORE, input)) close();
+    return sender.send(STORE, input);
   };
   return (
-    <form class="card" aria-label="New credential" onSubmit={submit}>
-      <Name name={name} set={setName} isTaken={isTaken} />
+    <Form
+      label="New credential"
+      submits="Store"
+      done="The credential is stored."
+      sender={sender}
+      save={save}
+      close={close}
+      isOff={isTaken}
+    >
+      <Name name={name} id={id} set={setName} isTaken={isTaken} />
       <label class="field">
         <span>Kind</span>
         <select
@@ -135,25 +144,32 @@ export function CredentialForm({ close }: Props) {
           ))}
         </select>
       </label>
-      {kind !== "webhook" && (
+      {kind === "webhook" ? (
+        <label class="field">
+          <span>Service</span>
+          <select name="service" required>
+            <option value="">(not chosen)</option>
+            {Object.entries(SERVICES).map(([value, [words]]) => (
+              <option key={value} value={value}>
+                {words}
+              </option>
+            ))}
+          </select>
+        </label>
+      ) : (
         <Field name="receiver" label="Only for this address" example="https://api.example.com" />
       )}
       {kind === "password" && <Field name="user" label="User" />}
       <Field name="secret" label={SECRETS[kind]} />
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <Buttons label="Store" isOff={isWaiting || isTaken} close={close} />
-    </form>
+    </Form>
   );
 }
 
-function useHasCredential(name: string): boolean {
-  const { value } = useAnswer("query:credentials.list.v1");
-  return value?.credentials.some((credential) => credential.name === name) ?? false;
+function useCredentialNames(): string[] {
+  return useAnswer("query:credentials.list.v1").value?.credentials.map(({ name }) => name) ?? [];
 }
 
-function Name(props: { name: string; set: (name: string) => void; isTaken: boolean }) {
+function Name(props: { name: string; id: string; set: (name: string) => void; isTaken: boolean }) {
   return (
     <>
       <label class="field">
@@ -165,6 +181,9 @@ function Name(props: { name: string; set: (name: string) => void; isTaken: boole
           value={props.name}
           onInput={(event) => props.set(event.currentTarget.value)}
         />
+        {props.name !== "" && props.id !== props.name && (
+          <small>It will be listed as {props.id}.</small>
+        )}
       </label>
       {props.isTaken && (
         <p class="problem" role="alert">

@@ -27,7 +27,7 @@ export function Mailboxes() {
           <Item key={mailbox.name} mailbox={mailbox} all={value.accounts} />
         ))}
       </ul>
-      {value && <Opener label="Connect a mailbox…" Form={MailboxForm} />}
+      {value && <Opener label="Connect a mailbox…" Opened={MailboxForm} />}
     </section>
   );
 }

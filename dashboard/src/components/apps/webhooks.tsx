@@ -1,13 +1,16 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { idFor } from "../../accounts.ts";
 import { useAnswer } from "../../answer.ts";
 import type { Schemas } from "../../operations.ts";
 import { useSender } from "../../send.ts";
 import { plain } from "../../words.ts";
 import { Command } from "../command.tsx";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Revocable } from "../people/revocable.tsx";
 import { Problem } from "../problem.tsx";
 import { Ago } from "../time.tsx";
+
+const CREATE = "action:hook.create.v1";
 
 /** `paths` are those of the active version. Webhooks of an earlier one stay listed, so they can be revoked. */
 export function Webhooks({ app, paths }: { app: string; paths: string[] }) {
@@ -25,7 +28,14 @@ export function Webhooks({ app, paths }: { app: string; paths: string[] }) {
         ))}
       </ul>
       {urls && <Addresses urls={urls} close={() => setUrls(null)} />}
-      {!urls && paths.length > 0 && <Form app={app} paths={paths} onCreated={setUrls} />}
+      {!urls && paths.length > 0 && (
+        <WebhookForm
+          app={app}
+          paths={paths}
+          taken={hooks.map(({ label }) => label)}
+          onCreated={setUrls}
+        />
+      )}
     </section>
   );
 }
@@ -45,34 +55,29 @@ function Webhook({ hook }: { hook: Schemas["HookListed"] }) {
 interface FormProps {
   app: string;
   paths: string[];
+  /** The labels of the app's webhooks. */
+  taken: string[];
   onCreated: (urls: string[]) => void;
 }
 
-function Form({ app, paths, onCreated }: FormProps) {
-  const { sending, send } = useSender();
-  const [label, setLabel] = useState("");
+function WebhookForm({ app, paths, taken, onCreated }: FormProps) {
+  const sender = useSender<typeof CREATE>(({ urls }) => onCreated(urls));
+  const [name, setName] = useState("");
   const [isPlain, setPlain] = useState(false);
-  const create = async (event: SubmitEvent) => {
-    event.preventDefault();
-    const created = await send("action:hook.create.v1", {
-      app,
-      label: label.trim() || null,
-      plain_http: isPlain,
-    });
-    if (created) onCreated(created.urls);
-  };
+  const label = idFor(name, "sender", taken);
+  const create = () => sender.send(CREATE, { app, label, plain_http: isPlain });
   return (
-    <form class="card" onSubmit={create}>
+    <Form label="Add a sender" submits="Create a webhook" done={null} sender={sender} save={create}>
       <p>A webhook lets a device or a service call {plain(paths.join(", "))} without signing in.</p>
       <label class="field">
         <span>Name of the sender</span>
         <input
-          value={label}
-          placeholder="front-door"
-          autocapitalize="off"
-          spellcheck={false}
-          onInput={(event) => setLabel(event.currentTarget.value)}
+          value={name}
+          placeholder="Front door"
+          dir="auto"
+          onInput={(event) => setName(event.currentTarget.value)}
         />
+        {name !== "" && label !== name && <small>It will be listed as {label}.</small>}
       </label>
       <label class="check">
         <input
@@ -83,15 +88,7 @@ function Form({ app, paths, onCreated }: FormProps) {
         The sender cannot use HTTPS
       </label>
       {isPlain && <p class="attention">Anyone on your network could then read its secret.</p>}
-      <div class="buttons">
-        <button type="submit" disabled={sending.state === "waiting"}>
-          Create a webhook
-        </button>
-      </div>
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-    </form>
+    </Form>
   );
 }
 

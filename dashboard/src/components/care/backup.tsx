@@ -69,7 +69,9 @@ function Facts(last: NonNullable<Backups["last"]>) {
 
 function Actions({ settings }: Backups) {
   const [isOpen, setOpen] = useState(false);
-  const { sending, send } = useSender<"action:backup.take.v1" | "action:backup.request.v1">();
+  const { sending, isBusy, send } = useSender<
+    "action:backup.take.v1" | "action:backup.request.v1"
+  >();
   const isWaiting = sending.state === "waiting";
   const operation = settings?.is_reached_here
     ? "action:backup.take.v1"
@@ -80,7 +82,7 @@ function Actions({ settings }: Backups) {
       <div class="buttons">
         {settings && (
           <Allowed to="snapshot">
-            <button type="button" disabled={isWaiting} onClick={() => send(operation, {})}>
+            <button type="button" disabled={isBusy} onClick={() => send(operation, {})}>
               Back up now
             </button>
           </Allowed>
@@ -90,7 +92,7 @@ function Actions({ settings }: Backups) {
           at="/.althing"
           otherwise="An owner of the house chooses where backups go."
         >
-          <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          <button type="button" aria-expanded={isOpen} onClick={() => setOpen(true)}>
             {settings ? "Change…" : "Set up backups…"}
           </button>
         </Allowed>
@@ -103,7 +105,7 @@ function Actions({ settings }: Backups) {
         )}
         <Failure sending={sending} />
       </div>
-      {isOpen && <BackupSetup stored={settings ?? null} done={() => setOpen(false)} />}
+      {isOpen && <BackupSetup stored={settings ?? null} close={() => setOpen(false)} />}
     </>
   );
 }

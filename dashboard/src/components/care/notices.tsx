@@ -1,6 +1,8 @@
 import { useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
+import { formatOf, SERVICES, type Service } from "../../accounts.ts";
 import { type Alarm, useAlarms } from "../../alarms.ts";
+import { freeId } from "../../ids.ts";
 import { useMqtt } from "../../mqtt.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
@@ -8,28 +10,21 @@ import { plain } from "../../words.ts";
 import { Deliveries } from "../alarms/parts.tsx";
 import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Problem } from "../problem.tsx";
 
-/** The name of each service, and an example of its address. */
-const SERVICES = {
-  ntfy: ["ntfy", "https://ntfy.sh/TOPIC"],
-  gotify: ["Gotify", "https://HOST/message?token=TOKEN"],
-  discord: ["Discord", "https://discord.com/api/webhooks/…"],
-  slack: ["Slack", "https://hooks.slack.com/services/…"],
-  webhook: ["Another webhook, as JSON", "https://…"],
-  mqtt: ["MQTT", ""],
-} as const;
+const CHANNELS = { ...SERVICES, mqtt: ["MQTT", ""] } as const;
 
-type Service = keyof typeof SERVICES;
+type Channel = keyof typeof CHANNELS;
 
 /** The recipients of the alarm that reports problems. */
 export function Notices() {
   const { value, error } = useAlarms();
   const [isAdding, setAdding] = useState(false);
-  const { sending, send, forget } = useSender<"action:alarm.try.v1">();
+  const { sending, isBusy, send, forget } = useSender<"action:alarm.try.v1">();
   const alarm = value?.alarms.find(({ needs, state }) => needs && state !== "removed");
   const receivers = [...(alarm?.webhooks ?? []), ...(alarm?.mqtt ? ["MQTT"] : [])];
-  const added = () => {
+  const close = () => {
     setAdding(false);
     forget();
   };
@@ -55,26 +50,27 @@ export function Notices() {
               {alarm && receivers.length > 0 && (
                 <button
                   type="button"
-                  disabled={sending.state === "waiting"}
+                  disabled={isBusy}
                   onClick={() => send("action:alarm.try.v1", { name: alarm.name })}
                 >
                   Send a test
                 </button>
               )}
-              <button type="button" aria-expanded={isAdding} onClick={() => setAdding(!isAdding)}>
+              <button type="button" aria-expanded={isAdding} onClick={() => setAdding(true)}>
                 Add a recipient…
               </button>
             </div>
           </Allowed>
           <div class="said" aria-live="polite">
+            {sending.state === "waiting" && <p class="soft">Sending the test…</p>}
             {sending.state === "done" && <Deliveries deliveries={sending.answer.deliveries} />}
             <Failure sending={sending} />
           </div>
           {isAdding && (
-            <Form
+            <RecipientForm
               alarm={alarm}
               name={alarm?.name ?? freeName("house", value.alarms)}
-              done={added}
+              close={close}
             />
           )}
         </div>
@@ -83,48 +79,63 @@ export function Notices() {
   );
 }
 
-function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; done: () => void }) {
+interface FormProps {
+  alarm: Alarm | undefined;
+  name: string;
+  close: () => void;
+}
+
+function RecipientForm({ alarm, name, close }: FormProps) {
   // The address of a webhook is stored as a credential.
   const mayStore = useAccess().may("put", "/.althing/credentials");
-  const services = Object.entries(SERVICES).filter(([key]) => mayStore || key === "mqtt");
-  const [service, setService] = useState<Service>(mayStore ? "ntfy" : "mqtt");
+  const services = Object.entries(CHANNELS).filter(([key]) => mayStore || key === "mqtt");
+  const [service, setService] = useState<Channel>(mayStore ? "ntfy" : "mqtt");
   const [address, setAddress] = useState("");
   // If the alarm refuses the receiver, the next try replaces the credential and leaves no second one.
   const [stored, setStored] = useState<string | null>(null);
-  const { sending, send } = useSender();
+  const sender = useSender();
+  const { send } = sender;
   const lacksBroker = useMqtt().value?.state === "off" && service === "mqtt";
-  const store = async (kind: Exclude<Service, "mqtt">) => {
+  const store = async (kind: Service) => {
     const list = await send("query:credentials.list.v1", {});
     if (list === null) return null;
     const credential = {
       name: stored ?? freeName(kind, list.credentials),
       secret: address.trim(),
     };
-    const format = kind === "webhook" ? null : kind;
+    const format = formatOf(kind);
     if (!(await send("action:credentials.store.v1", { ...credential, format, replace: true })))
       return null;
     setStored(credential.name);
     return credential.name;
   };
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const save = async () => {
     const webhooks = [...(alarm?.webhooks ?? [])];
     if (service !== "mqtt") {
       const webhook = await store(service);
-      if (webhook === null) return;
+      if (webhook === null) return null;
       webhooks.push(webhook);
     }
     const receivers = service === "mqtt" ? { mqtt: true } : { webhooks };
     const revision = alarm?.revision ?? "";
-    if (await send("action:alarm.set.v1", { name, needs: true, revision, ...receivers })) done();
+    return send("action:alarm.set.v1", { name, needs: true, revision, ...receivers });
   };
   return (
-    <form onSubmit={submit}>
+    <Form
+      class=""
+      label="New recipient"
+      submits="Send notifications there"
+      done="The recipient is added."
+      sender={sender}
+      save={save}
+      close={close}
+      isOff={lacksBroker}
+    >
       <label class="field">
         <span>Service</span>
         <select
           value={service}
-          onChange={(event) => setService(event.currentTarget.value as Service)}
+          onChange={(event) => setService(event.currentTarget.value as Channel)}
         >
           {services.map(([key, [words]]) => (
             <option key={key} value={key}>
@@ -132,7 +143,7 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
             </option>
           ))}
         </select>
-        {!mayStore && <small>An owner of the realm can add other services.</small>}
+        {!mayStore && <small>An owner of the house can add other services.</small>}
       </label>
       {service !== "mqtt" && (
         <label class="field">
@@ -153,21 +164,14 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
           No broker is connected yet. <a href={to.devices}>Connect one under Devices.</a>
         </p>
       )}
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <div class="buttons">
-        <button type="submit" disabled={sending.state === "waiting" || lacksBroker}>
-          Send notifications there
-        </button>
-      </div>
-    </form>
+    </Form>
   );
 }
 
 /** A name that is in use would replace its alarm or its credential. */
 function freeName(wish: string, taken: { name: string }[]): string {
-  let name = wish;
-  for (let n = 2; taken.some((it) => it.name === name); n += 1) name = `${wish}-${n}`;
-  return name;
+  return freeId(
+    wish,
+    taken.map(({ name }) => name),
+  );
 }

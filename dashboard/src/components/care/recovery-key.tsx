@@ -3,13 +3,15 @@
 import { useState } from "preact/hooks";
 import type { Schemas } from "../../operations.ts";
 import { useSender } from "../../send.ts";
+import { useSettled } from "../../settled.ts";
 import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 
 export function RecoveryKey() {
   const [draft, setDraft] = useState<Schemas["RecoveryDraft"] | null>(null);
-  const { sending, send } = useSender();
-  const isWaiting = sending.state === "waiting";
+  const { sending, isBusy, send } = useSender();
+  // One button takes the place of the other, and a double click must not pass over the words.
+  const isSettled = useSettled(draft);
   return (
     <>
       <p>
@@ -34,7 +36,7 @@ export function RecoveryKey() {
           {draft ? (
             <button
               type="button"
-              disabled={isWaiting}
+              disabled={isBusy || !isSettled}
               onClick={() => send("action:recovery.adopt.v1", { key: draft.key })}
             >
               I have written them down
@@ -42,7 +44,7 @@ export function RecoveryKey() {
           ) : (
             <button
               type="button"
-              disabled={isWaiting}
+              disabled={isBusy}
               onClick={async () => setDraft(await send("action:recovery.draft.v1", {}))}
             >
               Make the recovery key

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { freeId, idOf } from "../../ids.ts";
 import { useSender } from "../../send.ts";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Unreachable } from "../people/link.tsx";
 import { NewPassword } from "./password.tsx";
 import type { DeviceKind } from "./systems.ts";
@@ -22,7 +22,8 @@ export function ConnectForm({ kind, taken, phones, close }: Props) {
   const [typed, setTyped] = useState(() => freeId(kind, used));
   const [folder, setFolder] = useState("");
   const [isPrivate, setPrivate] = useState(true);
-  const { sending, send } = useSender<typeof CREATE>();
+  const sender = useSender<typeof CREATE>();
+  const { sending, send } = sender;
   const name = useRef<HTMLInputElement>(null);
   // The button that had the focus is gone.
   useEffect(() => name.current?.focus(), []);
@@ -32,9 +33,9 @@ export function ConnectForm({ kind, taken, phones, close }: Props) {
   const isWaiting = sending.state === "waiting";
   const isTaken = !isWaiting && taken.includes(device);
   const isKnownPhone = phones.includes(device);
-  const create = (event: SubmitEvent) => {
-    event.preventDefault();
-    void send(CREATE, {
+  // The password takes the form's place, so success must not close it.
+  const create = async () => {
+    await send(CREATE, {
       device,
       camera: kind === "phone",
       // The form cannot be sent until its question is answered.
@@ -44,7 +45,14 @@ export function ConnectForm({ kind, taken, phones, close }: Props) {
     });
   };
   return (
-    <form class="card" onSubmit={create}>
+    <Form
+      label="New device"
+      submits={isTaken ? "Replace the password" : "Create the password"}
+      done={null}
+      sender={sender}
+      save={create}
+      close={close}
+    >
       <Unreachable secret="password" />
       <label class="field">
         <span>Name of the {kind}</span>
@@ -85,7 +93,6 @@ export function ConnectForm({ kind, taken, phones, close }: Props) {
         {isTaken && (
           <p class="problem">You have a device of this name. Its password will stop working.</p>
         )}
-        <Failure sending={sending} />
       </div>
       {isKnownPhone && (
         <>
@@ -105,14 +112,6 @@ export function ConnectForm({ kind, taken, phones, close }: Props) {
           Yes, disconnect the present {device}
         </label>
       )}
-      <div class="buttons">
-        <button type="submit" disabled={isWaiting}>
-          {isTaken ? "Replace the password" : "Create the password"}
-        </button>
-        <button type="button" disabled={isWaiting} onClick={close}>
-          Cancel
-        </button>
-      </div>
-    </form>
+    </Form>
   );
 }

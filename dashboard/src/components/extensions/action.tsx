@@ -8,7 +8,7 @@ type ExtensionAction = Extract<Operation, `action:extension.${string}`>;
 
 /** Sends actions about an extension. `outcome` shows the result of the last one. */
 export function useAction() {
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   const [success, setSuccess] = useState("");
   const act = async <Name extends ExtensionAction>(
     operation: Name,
@@ -18,12 +18,11 @@ export function useAction() {
     setSuccess(words);
     return (await send(operation, input)) !== null;
   };
-  const isBusy = sending.state === "waiting";
   // That path is reserved for owners, so the grant that the refusal proposes would not help.
   const isForOwners = sending.state === "failed" && hasCause(sending.error, "owners-only");
   const outcome = (
     <div aria-live="polite">
-      {isBusy && <p class="soft">Working…</p>}
+      {sending.state === "waiting" && <p class="soft">Working…</p>}
       {sending.state === "done" && success !== "" && <p class="soft">{success}</p>}
       {isForOwners ? (
         <p class="soft">Only an owner of the realm may change extensions.</p>

@@ -1,5 +1,5 @@
 import { useId, useState } from "preact/hooks";
-import { type Access, useAccess } from "../../access.ts";
+import { type Access, SETTINGS, useAccess } from "../../access.ts";
 import { to } from "../../route.ts";
 import type { House, HouseProblem } from "../../types.ts";
 import { count, onThisClock, plain } from "../../words.ts";
@@ -85,6 +85,9 @@ function pageOf(problem: HouseProblem, access: Access): string | null {
   const device = /^device-(.+)/.exec(problem.id)?.[1];
   if (device !== undefined) return device.includes("/") ? to.device(device) : to.devices;
   if (problem.id.startsWith("alarms-")) return to.alarms;
+  // Accounts does not show that an inbox is exposed, so that problem keeps its own remedy.
+  if (/^(mail-(?!inbox-)|credential-)/.test(problem.id) && access.may("put", SETTINGS))
+    return to.accounts;
   if (problem.id.startsWith("jobs-") && access.maySomewhere("jobs.read")) return to.jobs;
   return problem.id === "dead-letters" && access.may("programs") ? to.programs : null;
 }

@@ -130,11 +130,11 @@ function Types({ jobs, chosen, choose }: Choice<string> & { jobs: Job[] }) {
 }
 
 function RetryAll({ ids }: { ids: number[] }) {
-  const { sending, send } = useSender<"action:jobs.retry_many.v1">();
+  const { sending, isBusy, send } = useSender<"action:jobs.retry_many.v1">();
   const answer = sending.state === "done" ? sending.answer : null;
   // A job must be open again before the jobs that wait for it.
   const retry = () =>
-    sending.state !== "waiting" &&
+    !isBusy &&
     send("action:jobs.retry_many.v1", { ids: [...ids].sort((one, other) => one - other) });
   return (
     <div class="buttons">

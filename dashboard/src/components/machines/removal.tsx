@@ -8,6 +8,7 @@ import { asError, house } from "../../live.ts";
 import { change } from "../../send.ts";
 import type { Machine } from "../../types.ts";
 import { plain } from "../../words.ts";
+import { Confirmation } from "../confirmation.tsx";
 import { Failure } from "../failure.tsx";
 import { sentence } from "./without.tsx";
 
@@ -49,24 +50,19 @@ export function Removal({ machine }: { machine: Machine }) {
           <Failure sending={{ state: "failed", error: step.error, isBack: false }} />
         )}
       </div>
-      {step.is !== "removing" && (
+      {step.is === "closed" && (
         <div class="buttons">
-          <button
-            type="button"
-            onClick={() => setStep({ is: step.is === "closed" ? "asking" : "closed" })}
-          >
-            {step.is === "closed" ? "Remove…" : "Keep it"}
+          <button type="button" onClick={() => setStep({ is: "asking" })}>
+            Remove…
           </button>
-          {step.is !== "closed" && (
-            <button
-              type="button"
-              class="problem"
-              onClick={() => setStep({ is: "removing", losesFiles })}
-            >
-              {losesFiles ? "Remove it and lose files" : "Remove it"}
-            </button>
-          )}
         </div>
+      )}
+      {(step.is === "asking" || step.is === "refused") && (
+        <Confirmation
+          confirms={losesFiles ? "Remove it and lose files" : "Remove it"}
+          confirm={() => setStep({ is: "removing", losesFiles })}
+          keep={() => setStep({ is: "closed" })}
+        />
       )}
     </div>
   );

@@ -3,16 +3,13 @@ import { ADD } from "../../people.ts";
 import { useSender } from "../../send.ts";
 import { TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
 import { isolated } from "../../words.ts";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Lifetime } from "./lifetime.tsx";
 import { NewLink, Unreachable } from "./link.tsx";
 
 const ROLES: Record<string, [words: string, hint: string]> = {
   household: ["Lives here", "Can see the house and change all files except private ones."],
-  reader: [
-    "Can view everything",
-    "Cannot change anything. The log shows private names and values too.",
-  ],
+  reader: ["Can view everything", "Can see the house and the shared files, but not change them."],
   owner: ["Looks after the house", "Can do everything, including adding people and removing you."],
 };
 
@@ -20,7 +17,8 @@ export function AddPerson({ close }: { close: () => void }) {
   const [typed, setTyped] = useState("");
   const [role, setRole] = useState("household");
   const [seconds, setSeconds] = useState(0);
-  const { sending, send } = useSender<typeof ADD>();
+  const sender = useSender<typeof ADD>();
+  const { sending, send } = sender;
   const title = titleOf(typed);
   if (sending.state === "done") {
     const { token } = sending.answer;
@@ -33,13 +31,19 @@ export function AddPerson({ close }: { close: () => void }) {
       />
     );
   }
-  const isWaiting = sending.state === "waiting";
-  const add = (event: SubmitEvent) => {
-    event.preventDefault();
-    void send(ADD, { name: title, role, ttl_seconds: seconds || null });
-  };
+  // The link takes the form's place, so success must not close it.
+  const add = async () =>
+    void (await send(ADD, { name: title, role, ttl_seconds: seconds || null }));
   return (
-    <form class="card" onSubmit={add}>
+    <Form
+      label="New person"
+      submits="Create the link"
+      done={null}
+      sender={sender}
+      save={add}
+      close={close}
+      isOff={title === ""}
+    >
       <Unreachable />
       <label class="field">
         <span>Name</span>
@@ -63,17 +67,6 @@ export function AddPerson({ close }: { close: () => void }) {
         <small>{ROLES[role]?.[1]}</small>
       </label>
       <Lifetime seconds={seconds} set={setSeconds} mayLast />
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <div class="buttons">
-        <button type="submit" disabled={isWaiting || title === ""}>
-          Create the link
-        </button>
-        <button type="button" disabled={isWaiting} onClick={close}>
-          Cancel
-        </button>
-      </div>
-    </form>
+    </Form>
   );
 }

@@ -71,11 +71,7 @@ function HolderItem({ holder, person, automations }: ItemProps) {
         <>
           {managed && (
             <>
-              <button
-                type="button"
-                aria-expanded={shown === "code"}
-                onClick={() => setShown("code")}
-              >
+              <button type="button" disabled={shown === "code"} onClick={() => setShown("code")}>
                 Show a code
               </button>
               <button
@@ -92,8 +88,8 @@ function HolderItem({ holder, person, automations }: ItemProps) {
       }
       below={
         <>
-          {shown === "code" && (
-            <SignInCode person={{ key: holder.key, title }} close={() => setShown(null)} />
+          {shown === "code" && managed && (
+            <SignInCode person={managed} close={() => setShown(null)} />
           )}
           {shown === "devices" && managed && <SignedIn person={managed} />}
         </>

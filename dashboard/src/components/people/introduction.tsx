@@ -4,7 +4,7 @@ import { ADD, usePeople } from "../../people.ts";
 import { useSender } from "../../send.ts";
 import { keepForBrowser, signIn } from "../../session.ts";
 import { TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
-import { Failure } from "../failure.tsx";
+import { Form } from "../form.tsx";
 import { Unreachable } from "./link.tsx";
 
 /** Asks whoever is signed in as the machine for a name, until the house has a person who owns it. */
@@ -12,23 +12,27 @@ export function Introduction() {
   const access = useAccess();
   const people = usePeople();
   const lacksOwner = people?.every((person) => !person.is_owner);
-  return access.managesNode && access.mayAdmit && lacksOwner ? <Form /> : null;
+  return access.managesNode && access.mayAdmit && lacksOwner ? <OwnerForm /> : null;
 }
 
-function Form() {
+function OwnerForm() {
   const [typed, setTyped] = useState("");
   // The new owner removes this form, perhaps before the answer is here.
-  const { sending, send } = useSender<typeof ADD>(({ token }) => {
+  const sender = useSender<typeof ADD>(({ token }) => {
     signIn(token);
     keepForBrowser();
   });
   const name = titleOf(typed);
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    void send(ADD, { name, role: "owner" });
-  };
   return (
-    <form class="card introduction" onSubmit={submit}>
+    <Form
+      class="card introduction"
+      label="Introduce yourself"
+      submits="Make me the owner"
+      done={null}
+      sender={sender}
+      save={() => sender.send(ADD, { name, role: "owner" })}
+      isOff={name === ""}
+    >
       <label class="field">
         <span>What are you called?</span>
         <input
@@ -45,14 +49,6 @@ function Form() {
       </label>
       {/* Only the machine may change where it listens, so this is the moment to offer that. */}
       {name !== "" && <Unreachable />}
-      <div aria-live="polite">
-        <Failure sending={sending} />
-      </div>
-      <div class="buttons">
-        <button type="submit" disabled={sending.state === "waiting" || name === ""}>
-          Make me the owner
-        </button>
-      </div>
-    </form>
+    </Form>
   );
 }

@@ -28,7 +28,7 @@ const OFTEN_OFF: MachineKind = { role: "learner", flags: " --set node.often_off=
 export function Invitations() {
   const { value, error } = useMembers();
   const addresses = value?.members.flatMap(({ address }) => address ?? []);
-  const { joins, invite, isWaiting, outcome } = useInviting(addresses?.length === 0);
+  const { joins, invite, isBusy, outcome } = useInviting(addresses?.length === 0);
   const nowMs = useNow();
   const isUnreachable =
     addresses !== undefined && addresses.length > 0 && addresses.every(isLoopback);
@@ -37,14 +37,17 @@ export function Invitations() {
       <Problem error={error} />
       {isUnreachable && <Unreachable />}
       <ul class="list padded">
-        {value?.invites.map(({ invite, expires_us }) => {
+        {value?.invites.map(({ invite, role, expires_us }) => {
           const command = joins.find((join) => join.invite === invite)?.command;
           return (
             <Revocable
               key={invite}
               revoke={(send) => send("action:member.uninvite.v1", { invite })}
             >
-              <b>Invitation for one machine</b>
+              <b>
+                Invitation for one machine
+                {role === OFTEN_OFF.role && " without a vote, such as a laptop"}
+              </b>
               <small>
                 <End us={expires_us} isOver={expires_us < nowMs * 1_000} />
               </small>
@@ -55,10 +58,10 @@ export function Invitations() {
       </ul>
       {outcome}
       <div class="buttons">
-        <button type="button" disabled={isWaiting} onClick={() => invite(ALWAYS_ON)}>
+        <button type="button" disabled={isBusy} onClick={() => invite(ALWAYS_ON)}>
           Add a machine
         </button>
-        <button type="button" disabled={isWaiting} onClick={() => invite(OFTEN_OFF)}>
+        <button type="button" disabled={isBusy} onClick={() => invite(OFTEN_OFF)}>
           Add a laptop
         </button>
       </div>
@@ -83,7 +86,7 @@ function Join({ command }: { command: string }) {
 
 /** Says that the members listen only on their own machine, and offers to change that. */
 function Unreachable() {
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   return (
     <div class="card asking">
       <b>Other machines cannot reach this node.</b>
@@ -94,7 +97,7 @@ function Unreachable() {
       <OnlyLocal task="change that">
         <button
           type="button"
-          disabled={sending.state === "waiting"}
+          disabled={isBusy}
           onClick={() => send("action:config.set.v1", LISTEN)}
         >
           Listen for other machines
@@ -108,7 +111,7 @@ function useInviting(mustListen: boolean) {
   const [joins, setJoins] = useState<{ invite: string; command: string }[]>([]);
   const [isWaiting, setWaiting] = useState(false);
   const [error, setError] = useState<Error | null>(null);
-  const { sending, send } = useSender();
+  const { sending, isBusy, send } = useSender();
   const invite = async ({ role, flags }: MachineKind) => {
     setWaiting(true);
     setError(null);
@@ -131,5 +134,5 @@ function useInviting(mustListen: boolean) {
       <Failure sending={error ? { state: "failed", error, isBack: false } : sending} />
     </div>
   );
-  return { joins, invite, isWaiting, outcome };
+  return { joins, invite, isBusy: isWaiting || isBusy, outcome };
 }

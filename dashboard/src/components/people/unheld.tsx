@@ -3,7 +3,7 @@ import { useAnswer } from "../../answer.ts";
 import { type Person, usePeople } from "../../people.ts";
 import { useSender } from "../../send.ts";
 import { plain } from "../../words.ts";
-import { Failure } from "../failure.tsx";
+import { Form, type Typed } from "../form.tsx";
 
 /** The private folders that nobody can open, because their holders are gone. */
 export function UnheldFolders() {
@@ -23,18 +23,22 @@ export function UnheldFolders() {
 }
 
 function Unheld({ path, people }: { path: string; people: Person[] }) {
-  const [key, setKey] = useState("");
-  const { sending, send } = useSender();
-  const give = (event: SubmitEvent) => {
-    event.preventDefault();
-    void send("action:private.add.v1", { path, holders: [`key:${key}`] });
-  };
+  const sender = useSender();
+  const give = (typed: Typed) =>
+    sender.send("action:private.add.v1", { path, holders: [`key:${typed("holder")}`] });
   return (
     <li>
-      <form onSubmit={give}>
+      <Form
+        class=""
+        label={plain(path)}
+        submits="Give the folder"
+        done="The folder has a new holder."
+        sender={sender}
+        save={give}
+      >
         <label class="field">
           <span>Give {plain(path)} to</span>
-          <select required value={key} onChange={(event) => setKey(event.currentTarget.value)}>
+          <select required name="holder">
             <option value="">(not chosen)</option>
             {people.map((person) => (
               <option key={person.key} value={person.key}>
@@ -44,15 +48,7 @@ function Unheld({ path, people }: { path: string; people: Person[] }) {
           </select>
           <small>That person can then read and change all its files, also the deleted ones.</small>
         </label>
-        <div aria-live="polite">
-          <Failure sending={sending} />
-        </div>
-        <div class="buttons">
-          <button type="submit" disabled={sending.state === "waiting"}>
-            Give the folder
-          </button>
-        </div>
-      </form>
+      </Form>
     </li>
   );
 }

@@ -18,6 +18,7 @@ export function keeping(shelf: Shelf): void {
     await page.getByText("Nothing has changed since this snapshot.").waitFor();
     await node.call("action:capsule.remove.v1", { path: `/zfs/notes/${ODD}` });
     await page.getByText(`${ODD_SHOWN} removed`).waitFor();
+    await press(page, "Roll back…");
     await press(page, "Roll back");
     await page.getByText("Nothing has changed since this snapshot.").waitFor();
     assert.equal(String(await shelf.get(`/zfs/notes/${ODD}`)), "abc");

@@ -29,7 +29,7 @@ export function manage(office: Office): void {
     await shows(page, "Settings", "is unchanged");
     await page.getByLabel("date_order").fill("day-first");
     await press(page, "Save and reload");
-    await shows(page, "Settings", "Saved.");
+    await page.getByText("The settings are saved.").waitFor();
     assert.equal((await office.extension()).settings.date_order, "day-first");
     await page.getByLabel("Log lines").getByRole("listitem").first().waitFor();
     await press(page, "Disable");
@@ -71,6 +71,7 @@ export function manage(office: Office): void {
     await page.getByRole("button", { name: /^Grant: .*text recognition/ }).click();
     await page.getByRole("button", { name: /^Revoke: .*text recognition/ }).waitFor();
     await office.stage("Curiosity.", "/secrets");
+    await press(page, "Discard…");
     await press(page, "Discard it");
     await page.getByLabel("Waiting version").waitFor({ state: "detached" });
     assert.doesNotMatch(await granted(), /secrets/);

@@ -153,7 +153,7 @@ test("samples get thumbnails by buttons, go by one button, and do not come again
   await goTo(page, "#/");
   await press(page, "Remove the samples");
   await page.getByLabel("Samples").waitFor({ state: "detached" });
-  assert.deepEqual(await keys("/receipts/"), own);
+  assert.deepEqual(await keys("/receipts/samples/"), own);
   await until("the end of the rules", async () => (await rules()).length === 0);
   assert.deepEqual([...(await keys("/photos/")), ...(await keys("/processed_photos/"))], []);
   await page.context().close();
@@ -163,7 +163,7 @@ test("samples get thumbnails by buttons, go by one button, and do not come again
   await node.kill();
   await node.up(...SAMPLES);
   await until("the mark", async () => (await keys("/page/samples/")).length === 3);
-  assert.deepEqual([await keys("/photos/"), await keys("/receipts/")], [[], own]);
+  assert.deepEqual([await keys("/photos/"), await keys("/receipts/samples/")], [[], own]);
 });
 
 test("no page asked anybody but its node, or broke its policy", () => {

@@ -85,8 +85,10 @@ fn each_thread_of_a_worker_is_confined_and_the_doctor_says_so() {
         let status = fs::read_to_string(thread.unwrap().path().join("status")).unwrap();
         assert!(status.contains("NoNewPrivs:\t1\nSeccomp:\t2"), "{status}");
     }
-    // It has inherited nothing but its pipes.
-    assert_eq!(fs::read_dir(format!("/proc/{worker}/fd")).unwrap().count(), 3);
+    for descriptor in fs::read_dir(format!("/proc/{worker}/fd")).unwrap() {
+        let open = fs::read_link(descriptor.unwrap().path()).unwrap().display().to_string();
+        assert!(open.starts_with("pipe:") || open == "/dev/null", "it has inherited {open}");
+    }
     let doctor = user.run(&["doctor"]).out;
     assert!(doctor.contains("is kept from files and sockets"), "{doctor}");
 }

@@ -1,6 +1,9 @@
 //! Tests that the nodes read a member's private papers for her alone.
 
-use super::{Home, probe::paper};
+use super::{
+    Home,
+    probe::{marker, paper},
+};
 use crate::http::{basic, request};
 use althing_harness::until;
 use serde_json::json;
@@ -14,9 +17,8 @@ fn a_pdf_that_a_member_puts_on_the_drive_is_found_by_her_alone() {
     let mut credentials = json!({"secret_key": token.trim()});
     home.add_password(&mut credentials).unwrap();
     let login = basic(&credentials["login"]);
-    request(home.host("address"), "PUT /dav/home/ann/letter.pdf", &login, &paper("diagnosis"))
-        .unwrap();
-    let search = |caller: &str| home.run(&format!("{caller} search diagnosis"));
+    request(home.host("address"), "PUT /dav/home/ann/letter.pdf", &login, &paper(1)).unwrap();
+    let search = |caller: &str| home.run(&format!("{caller} search {}", marker(1)));
     until("the paper", || search("as ann").out.contains("/home/ann/letter.pdf").then_some(()));
     for caller in ["as ben", ""] {
         let ran = search(caller);

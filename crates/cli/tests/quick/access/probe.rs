@@ -45,18 +45,22 @@ pub(super) fn end_of(folder: &str) -> String {
     format!("end-of-{folder}.")
 }
 
-/// Encodes a marker's digits in the channels of a solid-colour picture, so that thumbnails preserve it.
+/// Encodes a marker's digits in the channels of a colour, so that thumbnails preserve it.
+fn colour(number: usize) -> [u8; 3] {
+    [number / 100, number / 10 % 10, number % 10].map(|digit| digit as u8 * SHADES + SHADES / 2)
+}
+
 pub(super) fn picture(number: usize, format: ImageFormat) -> Vec<u8> {
-    let digits = [number / 100, number / 10 % 10, number % 10];
-    let colour = Rgb(digits.map(|digit| digit as u8 * SHADES + SHADES / 2));
     let mut bytes = Cursor::new(Vec::new());
-    RgbImage::from_pixel(16, 16, colour).write_to(&mut bytes, format).unwrap();
+    RgbImage::from_pixel(16, 16, Rgb(colour(number))).write_to(&mut bytes, format).unwrap();
     bytes.into_inner()
 }
 
-/// Returns a PDF that shows `text`.
-pub(super) fn paper(text: &str) -> Vec<u8> {
-    let content = format!("BT /F 10 Tf 20 60 Td ({text}) Tj ET");
+/// Returns a PDF that shows a marker on its colour.
+pub(super) fn paper(number: usize) -> Vec<u8> {
+    let [red, green, blue] = colour(number).map(|channel| f32::from(channel) / 255.0);
+    let text = format!("BT /F 10 Tf 20 60 Td ({}) Tj ET", marker(number));
+    let content = format!("q {red} {green} {blue} rg 0 0 200 100 re f Q {text}");
     let font = "<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>";
     let length = content.len();
     let pdf = format!(

@@ -110,7 +110,7 @@ impl Run {
     pub(super) fn plant_paper(&mut self, folder: &str) {
         let path = self.new_path(folder);
         let number = self.mark(&path);
-        fs::write(self.home.user.path("file"), paper(&marker(number))).unwrap();
+        fs::write(self.home.user.path("file"), paper(number)).unwrap();
         self.does(format!("file put file {path}"));
         self.words.push(number);
         let search = json!({"path": folder, "text": marker(number)});

@@ -1,6 +1,6 @@
 //! Soak test that simulates a week in an hour. Faults are injected one at a time into three nodes with boards,
 //! capsules, jobs, an extension, an automation and private folders. Afterwards, every node must have all acknowledged
-//! data. See `docs/internals/soak.md`.
+//! data. See `docs/internals/testing.md#soak`.
 //!
 //! `cargo xtask soak` configures [`Plan`] through environment variables. Without them, a short run injects a few faults
 //! once.

@@ -4,7 +4,6 @@ use super::media;
 use crate::prelude::*;
 use althing_ai::api::{SearchInput, Similar, VDFS_SEARCH_SIMILAR};
 use althing_media::Period;
-use althing_operations::text::shell_word;
 use althing_protocol::without_subject;
 use althing_vdfs::{
     api::{SearchInput as NamesInput, VDFS_SEARCH, VDFS_SEARCH_WORDS, WordMatches, WordsInput},
@@ -69,7 +68,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     let has_papers = words.as_ref().is_some_and(|words| !words.entries.is_empty());
     if let Some(words) = words.as_ref().filter(|_| has_papers || period.is_none()) {
-        show_words(context.out, &folder, words)?;
+        show_words(context.out, words)?;
         if let Some(text) = text.as_deref().filter(|_| !has_papers && !context.out.json()) {
             show_names(&remote, &folder, text, limit).await?;
         }
@@ -139,7 +138,7 @@ async fn show_names(remote: &Remote, folder: &str, text: &str, limit: usize) -> 
     remote.out.say(table(&["FILES WITH THIS IN THEIR NAME OR METADATA"], rows, ""))
 }
 
-fn show_words(out: Output, folder: &str, words: &WordMatches) -> Outcome {
+fn show_words(out: Output, words: &WordMatches) -> Outcome {
     let rows = words.entries.iter().map(|entry| vec![entry.path.clone()]);
     out.say(table(&["PAPERS WITH THESE WORDS"], rows, ""))?;
     if words.entries.is_empty() {
@@ -150,13 +149,11 @@ fn show_words(out: Output, folder: &str, words: &WordMatches) -> Outcome {
     }
     let UnreadCauses { waiting, model_missing, program_missing, switched_off } =
         words.unread_causes;
-    let index = format!("; `althing ocr --index {}` reads them once", shell_word(folder));
-    let index = if words.may_read { &index } else { "" };
     for (count, cause) in [
-        (waiting, "reading goes on in the background; search again later".to_owned()),
-        (model_missing, "scans need the OCR model; run `althing models install ocr`".to_owned()),
-        (program_missing, "no member runs althing-models; see `althing models list`".to_owned()),
-        (switched_off, format!("the policy says `read_papers: false`{index}")),
+        (waiting, "reading goes on in the background; search again later"),
+        (model_missing, "scans need the OCR model; run `althing models install ocr`"),
+        (program_missing, "no member runs althing-models; see `althing models list`"),
+        (switched_off, "a policy says `read_papers: false`"),
     ] {
         if count > 0 {
             out.note(&format!("{} not read yet: {cause}", counted(count, "paper")));

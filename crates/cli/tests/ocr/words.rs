@@ -107,7 +107,7 @@ fn words_follow_moves_copies_and_the_trash_but_not_new_content() {
 }
 
 #[test]
-fn a_folder_that_is_switched_off_is_read_only_on_request() {
+fn in_a_folder_that_is_switched_off_only_a_named_file_is_read() {
     let user = User::new();
     let _node = user.up();
     set_policy(&user, "/old/1990", "compression: lz4");
@@ -117,8 +117,12 @@ fn a_folder_that_is_switched_off_is_read_only_on_request() {
     }
     until_unread(&user, "2 switched_off");
     let advice = user.run(&["search", NUMBER]).err;
-    assert!(advice.contains("`read_papers: false`; `althing ocr --index /`"), "{advice}");
-    assert_eq!(user.says(&["ocr", "--index", "/old/1990"]), "1 paper read");
+    assert!(
+        advice.contains("2 papers not read yet: a policy says `read_papers: false`"),
+        "{advice}"
+    );
+    assert!(user.says(&["ocr", "--index", "/"]).starts_with("no unread"));
+    assert_eq!(user.says(&["ocr", "--index", "/old/1990/b.pdf"]), "1 paper read");
     assert_eq!(found(&user, &[NUMBER]), "/new.pdf /newer.pdf /old/1990/b.pdf");
     set_policy(&user, "/old", "read_papers: true");
     until_unread(&user, "");

@@ -200,7 +200,7 @@ impl Doctor {
             if depth == Depth::Thorough {
                 of_member.push(("roles", roles::check(&self.realm).await?));
                 let runner = self.features.ai.runner();
-                if runner.can_run().await {
+                if runner.runs_models {
                     of_member.push(("models", models::check(runner.program.confinement().await)));
                 }
             }

@@ -59,7 +59,8 @@ impl Mail<'_> {
         let mut faults = self.parsed.faults.clone();
         let passed_over = self.parsed.attachments.iter().filter(|file| is_passed_over(file));
         faults.extend(passed_over.take(DOCUMENTS_MAX).map(|file| {
-            format!("attachment {}: is no PDF or picture, and was not read", name(&file.name))
+            let name = name(&file.name);
+            format!("attachment {name}: was not read; if it holds a receipt, add that as a PDF")
         }));
         let mut purchases = self.purchases(&documents, &mut faults)?;
         // Prefer documents with a labelled total, since terms and price lists contain amounts too.

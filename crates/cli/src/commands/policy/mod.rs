@@ -102,7 +102,8 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
             placer(&policy).map(|program| format!("; the program {program} places the files"));
         let prefix = &proposal.prefix;
         let placed = or_blank(placed);
-        format!("policy of {prefix}: set; reads run {on_read}; later puts run {on_write}{placed}")
+        let papers = if policy.read_papers == Some(false) { "; papers stay unread" } else { "" };
+        format!("policy of {prefix}: set; reads run {on_read}; later puts run {on_write}{placed}{papers}")
     })
 }
 

@@ -26,7 +26,7 @@ use althing_capsules::FolderPath;
 use althing_media_kinds::{Format, is_clutter};
 use althing_operations::Context;
 use althing_protocol::Result;
-use state::State;
+use state::{Gap, State};
 
 /// The files of a folder whose words are wanted.
 #[derive(Clone, Copy)]
@@ -38,7 +38,7 @@ pub enum Formats {
 }
 
 impl Tree {
-    /// Returns a page with the next file below `folder` whose words are not all stored.
+    /// Returns a page with the next file below `folder` whose words are not all stored, and whose policy lets it be read.
     ///
     /// # Errors
     /// `conflict` for a folder in a mount.
@@ -65,7 +65,8 @@ impl Tree {
         let page = self.capsules.inspect(context.read, move |capsules, view| {
             walk.page(capsules, view, &context, |entry, _| {
                 let state = State::at(capsules, view, &entry.path);
-                (state.is_paper || is_picture(&entry.path)) && state.is_unread()
+                (state.is_paper || is_picture(&entry.path))
+                    && matches!(state.gap, Some(Gap::Waiting | Gap::Scans))
             })
         });
         page.await

@@ -11,7 +11,7 @@ interface Props {
   label: string;
   /** The label of its button. */
   submits: string;
-  /** What is announced on success. Null if the screen shows the result by itself. */
+  /** What is announced on success. Null if the result takes the form's place, so that nothing closes. */
   done: string | null;
   sender: { sending: Sending<unknown>; isBusy: boolean };
   /** Sends the change. Resolves to null or false if that has failed, as `send` does. */
@@ -32,7 +32,8 @@ export function Form({ label, submits, done, sender, save, close, children, ...p
     if (isOff) return;
     const fields = new FormData(event.currentTarget as HTMLFormElement);
     if (!(await save((name) => String(fields.get(name) ?? "")))) return;
-    if (done !== null) announce(done);
+    if (done === null) return;
+    announce(done);
     close?.();
   };
   return (

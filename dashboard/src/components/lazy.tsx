@@ -1,6 +1,13 @@
 import type { ComponentType } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
+type Later = typeof import("../later.ts");
+
+/** One of the parts in `later.ts`. */
+export function later<Name extends keyof Later>(name: Name): Later[Name] {
+  return lazy(async () => (await import("../later.ts"))[name] as ComponentType) as Later[Name];
+}
+
 /** A component whose code the browser fetches when it is first shown. */
 export function lazy<P extends object>(load: () => Promise<ComponentType<P>>): ComponentType<P> {
   let Loaded: ComponentType<P> | null = null;

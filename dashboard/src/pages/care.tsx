@@ -2,10 +2,10 @@ import { Audit } from "../components/care/audit.tsx";
 import { Backup } from "../components/care/backup.tsx";
 import { Checks } from "../components/care/checks.tsx";
 import { Restoring } from "../components/care/restoring.tsx";
-import { lazy } from "../components/lazy.tsx";
+import { later } from "../components/lazy.tsx";
 import { Title } from "../components/title.tsx";
 
-const Notices = lazy(() => import("../components/care/notices.tsx").then((it) => it.Notices));
+const Notices = later("Notices");
 
 export function CarePage() {
   return (

@@ -36,8 +36,7 @@ export function BatchForm({ batch, start, notes, links, children, ...form }: Pro
       {...form}
       done={null}
       sender={{ sending: { state: "idle" }, isBusy: state === "refused" && !isSettled }}
-      // The outcome stays until the person has read it.
-      save={() => start().then(() => false)}
+      save={start}
     >
       {children}
       <Report batch={batch} />

@@ -110,8 +110,7 @@ function NoPrivateFolder({ close }: { close: () => void }) {
       sender={sender}
       isOff={!you}
       close={close}
-      // The sheet stays open, and goes on to hide the photo.
-      save={() => sender.send("action:person.home.v1", {}).then(() => false)}
+      save={() => sender.send("action:person.home.v1", {})}
     >
       <p>
         A hidden photo goes to your private folder, and you have none yet.{" "}

@@ -1,13 +1,13 @@
 import { useAccess } from "../../access.ts";
 import type { Choice } from "../../capsules/choice.ts";
-import { lazy } from "../lazy.tsx";
+import { later } from "../lazy.tsx";
 import { DateForm } from "./date-form.tsx";
 import { DeleteForm } from "./delete-form.tsx";
 import { HideForm } from "./hide-form.tsx";
 import { MoveForm } from "./move-form.tsx";
 import { UnhideForm } from "./unhide-form.tsx";
 
-const ShareForm = lazy(() => import("../people/share-form.tsx").then((it) => it.ShareForm));
+const ShareForm = later("ShareForm");
 
 export type Task = "Share" | "Hide" | "Unhide" | "Move" | "Date" | "Delete";
 

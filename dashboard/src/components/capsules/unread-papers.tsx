@@ -6,10 +6,10 @@ import { Install } from "../install.tsx";
 type Cause = keyof Schemas["UnreadCauses"];
 
 const CAUSES: Record<Cause, string> = {
+  switched_off: "An owner has switched reading off for the folder.",
   waiting: "Reading goes on in the background.",
   model_missing: "Scans require the OCR model, which is a 30 MiB download.",
   program_missing: "No machine that is switched on has the program for it.",
-  switched_off: "An owner has switched reading off for the folder.",
 };
 
 interface Props {
@@ -31,7 +31,9 @@ export function UnreadPapers({ skipped, searchAgain }: Props) {
           {count(unread(cause), "paper has", "papers have")} not been read yet. {CAUSES[cause]}
         </p>
       ))}
-      {needsInstall && <Install names={["ocr"]} label="Install OCR" />}
+      {needsInstall && (
+        <Install names={["ocr"]} label="Install OCR" isReady={unread("program_missing") === 0} />
+      )}
       {(needsInstall || unread("waiting") > 0) && (
         <p>
           <button type="button" onClick={searchAgain}>

@@ -7,12 +7,12 @@ import { useSender } from "../../send.ts";
 import { capital, number, plain, size } from "../../words.ts";
 import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
-import { lazy } from "../lazy.tsx";
+import { later } from "../lazy.tsx";
 import { Problem } from "../problem.tsx";
 import { Ago, Time } from "../time.tsx";
 import { RecoveryKey } from "./recovery-key.tsx";
 
-const BackupSetup = lazy(() => import("./backup-setup.tsx").then((it) => it.BackupSetup));
+const BackupSetup = later("BackupSetup");
 
 export function Backup() {
   const { value, error } = useAnswer(BACKUP_STATUS);

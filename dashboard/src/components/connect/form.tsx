@@ -33,7 +33,6 @@ export function ConnectForm({ kind, taken, phones, close }: Props) {
   const isWaiting = sending.state === "waiting";
   const isTaken = !isWaiting && taken.includes(device);
   const isKnownPhone = phones.includes(device);
-  // The password takes the form's place, so success must not close it.
   const create = async () => {
     await send(CREATE, {
       device,

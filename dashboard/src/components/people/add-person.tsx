@@ -31,9 +31,7 @@ export function AddPerson({ close }: { close: () => void }) {
       />
     );
   }
-  // The link takes the form's place, so success must not close it.
-  const add = async () =>
-    void (await send(ADD, { name: title, role, ttl_seconds: seconds || null }));
+  const add = () => send(ADD, { name: title, role, ttl_seconds: seconds || null });
   return (
     <Form
       label="New person"

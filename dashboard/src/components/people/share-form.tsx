@@ -32,8 +32,6 @@ export function ShareForm({ choice, close }: { choice: Choice; close: () => void
       ...(positions && { positions }),
       ...(paths && { paths }),
     });
-    // The new link takes the place of the form, so nothing closes.
-    return false;
   };
   const isPrivate = sending.state === "failed" && hasCause(sending.error, "private-folder");
   if (paths && paths.length > PATHS_MAX) {

@@ -252,9 +252,8 @@ fn missing_model_is_skipped_and_retried_after_a_reload() {
 }
 
 #[test]
-fn pictures_are_detected_by_media_type_or_extension() {
-    let unknown = "application/octet-stream";
-    for (name, kind) in [("a", "image/heic"), ("a.HEIC", unknown), ("a.tif", unknown)] {
+fn pictures_are_detected_by_the_media_type_that_the_node_gives() {
+    for (name, kind) in [("a", "image/heic"), ("a.HEIC", "image/heic"), ("a.tif", "image/tiff")] {
         let mut mail = mail("Photo", "", &[(name, BREAD)]);
         mail["attachments"][0]["content_type"] = kind.into();
         let mut inbox = Inbox::new("off");

@@ -63,7 +63,7 @@ async fn doctor_reports_each_local_fault() {
     machine.start().await;
     machine.user.deploy("counter");
     machine.http().put("/photo", &noise(1, 10_000)).ok();
-    assert_eq!(checks(&machine), format!("{CHECKS} roles house"));
+    assert_eq!(checks(&machine), format!("{CHECKS} roles models house"));
     assert!(machine.user.run(&["doctor"]).out.contains("No backups are scheduled."));
     let data = machine.data();
     let images = walkdir::WalkDir::new(data.join("realm/blobs/whole")).into_iter().flatten();

@@ -254,6 +254,8 @@ fn a_file_has_the_type_of_its_content_or_else_of_its_label_or_name() {
         ("text/plain; name=invoice", &late, "application/pdf"),
         ("application/x-tar; name=papers.tar", &late, "application/x-tar"),
         ("application/octet-stream; name=invoice.PDF", b"damaged", "application/pdf"),
+        ("application/octet-stream; name=a.HEIC", b"unknown brand", "image/heic"),
+        ("application/octet-stream; name=a.tif", b"II+\0", "image/tiff"),
     ] {
         let message = read(mixed(&[file(&format!("Content-Type: {label}"), bytes)]));
         assert_eq!(message.files[0].content_type, expected, "{label}");

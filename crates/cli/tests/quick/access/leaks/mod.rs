@@ -51,6 +51,8 @@ const STEPS: [fn(&mut Run); 9] = [
 const ELDER: &str = "person0";
 /// A person who is removed, and whose name somebody else then has.
 const NAMESAKE: &str = "robin";
+/// The private folder in which photos are hidden.
+const HIDDEN: &str = "/photos/geschützt";
 /// A folder that is never made private.
 const OPEN: &str = "/attic";
 
@@ -190,7 +192,7 @@ impl Run {
         self.plant_in(self.rules.private.last().copied().unwrap());
         self.hide_photos(hiding);
         self.reuse_names(sharing);
-        for folder in [self.rules.private.first().copied().unwrap(), OPEN] {
+        for folder in [HIDDEN, OPEN] {
             self.plant_paper(folder);
         }
         self.automate();

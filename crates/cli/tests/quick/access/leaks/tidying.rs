@@ -1,6 +1,6 @@
 //! The steps that delete, move and hide files, and take snapshots.
 
-use super::{ELDER, FOLDERS, Planted, Route, Run, SCALES, State};
+use super::{ELDER, FOLDERS, HIDDEN, Planted, Route, Run, SCALES, State};
 use althing_capsules::path::decomposed;
 use rand::{
     RngExt,
@@ -83,7 +83,6 @@ impl Run {
 
     /// Makes photos inaccessible to `ELDER` by every method, after generating thumbnails and taking a snapshot.
     pub(super) fn hide_photos(&mut self, route: Route) {
-        const HIDDEN: &str = "/photos/geschützt";
         self.does(format!("grant {ELDER} sys/get|list|put --prefix /photos"));
         self.rules.grants.push((ELDER.into(), "/photos"));
         self.home.file(&format!("{HIDDEN}/keep"), "settles the spelling");

@@ -33,6 +33,7 @@ const SKIPPED: [&str; 9] = [
 const ALLOWED: &[(&str, &str)] = &[
     ("crates/protocol/src/phrases.rs", "outcomes give only words"),
     ("dashboard/src/released.ts", "the error of a user's program is its own text"),
+    ("dashboard/src/components/reason.tsx", "shows the whole message, and only folds a part of it"),
     ("crates/protocol/src/error.rs", "separates the thing, the reason and the remedy"),
     ("crates/tools/scenario", "a user's test names the words that it expects"),
     ("crates/features/drivers/src/toml_file.rs", "serde reports an unknown key only in words"),
